@@ -1,0 +1,42 @@
+"""`aviary proxy` as a process."""
+
+import subprocess
+
+from harness import aviary
+from harness.client import Client
+from harness.ports import free_port
+from harness.processes import Process
+from harness.waiting import eventually
+
+
+class RunningProxy:
+    def __init__(self, folder, variables, *options):
+        self.port = free_port()
+        self.url = f"http://127.0.0.1:{self.port}"
+        command = [aviary.binary(), "proxy", "--port", self.port, *options]
+        log = folder / f"proxy-{self.port}.log"
+        self.process = Process("proxy", command, log, env=aviary.environment() | variables)
+        self.http = self.client()
+
+    def __enter__(self):
+        self.process.start()
+        eventually(lambda: self.url in self.process.output(), "the proxy listens")
+        return self
+
+    def __exit__(self, *_):
+        self.http.close()
+        print(self.process.tail())
+        assert self.process.terminate() == 0
+
+    def client(self, **options):
+        return Client(self.port, **options)
+
+    def curl(self, target, *options, **how):
+        """`how` has the arguments of Popen, such as `user`."""
+        command = ["curl", "-sSN", *options, self.url + target]
+        return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **how)
+
+    def node_in(self, ensemble):
+        """The member that the proxy uses now."""
+        number = int(self.http.get("/v1/cluster").headers["Aviary-Node"])
+        return next(node for node in ensemble.members if node.number == number)

@@ -1,0 +1,139 @@
+"""Who gets the login. The table of the rule is in Tests/ProxyTests."""
+
+import functools
+import http.server
+import json
+import os
+import socket
+import threading
+
+import pytest
+from harness import CANNOT, aviary
+from harness.access import bearer
+from harness.client import raw_exchange, znode
+from harness.ports import free_port
+from harness.relay import Relay
+from harness.waiting import eventually
+from playwright.sync_api import expect
+from tools.test_dashboard import DESKTOP, finish, press
+
+from .running import RunningProxy
+
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason=f"{CANNOT} act as another user")
+
+
+def name_at(http, **headers):
+    return http.get("/v1/whoami", **headers).expect(200).json["name"]
+
+
+def test_its_own_user_gets_the_login(ensemble, proxy):
+    eventually(lambda: "rights" in proxy.process.output(), "the proxy has greeted")
+    assert all(word in proxy.process.output() for word in ("prod at https://", "alice", "admin"))
+    assert name_at(proxy.http) == "alice"
+    with proxy.client(headers=bearer(ensemble.run("access", "add", "bob", "read"))) as http:
+        assert name_at(http) == "bob"
+        http.put(znode("/a")).problem(403, "forbidden")
+
+
+def test_a_socket_for_both_ip_versions_is_found(proxy):
+    with socket.socket(socket.AF_INET6) as dual:
+        dual.connect(("::ffff:127.0.0.1", proxy.port))
+        dual.sendall(b"GET /v1/whoami HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+        assert b'"name":"alice"' in dual.makefile("rb").read()
+
+
+@needs_root
+@pytest.mark.parametrize(
+    ("user", "reason"), [(1234, "only to its own Unix user."), (65534, "cannot tell whose")]
+)
+def test_another_user_gets_nothing(proxy, user, reason):
+    for options in ([], ["-X", "PUT"]):
+        problem = json.loads(proxy.curl(znode("/theirs"), *options, user=user).communicate()[0])
+        assert problem["status"] == 401 and reason in problem["detail"]
+    assert proxy.process.output().count("has not named its user") == (user == 65534)
+
+
+def test_a_socket_that_is_closed_already_gets_nothing(proxy):
+    proxy.process.pause()
+    with socket.create_connection(("127.0.0.1", proxy.port)) as early:
+        early.sendall(b"PUT /v1/znodes/early HTTP/1.1\r\nHost: localhost\r\n\r\n")
+    proxy.process.resume()
+    eventually(lambda: "has not named its user" in proxy.process.output(), "it has no owner")
+    proxy.http.get(znode("/early", consistency="linearizable")).expect(404)
+
+
+def test_a_foreign_host_or_a_further_proxy_gets_nothing(proxy):
+    proxy.http.get("/v1/whoami", Host=f"remote.test:{proxy.port}").problem(421, "misdirected")
+    refused = proxy.http.get(znode("/"), X_Forwarded_For="10.0.0.1").problem(401, "unauthenticated")
+    assert "has passed another proxy" in refused["detail"]
+    assert name_at(proxy.http) == "alice"
+
+
+def test_a_members_own_token_is_never_lent(ensemble, tmp_path):
+    with RunningProxy(tmp_path, {}, "--dir", ensemble.members[0].folder) as proxy:
+        assert (
+            "has no login" in proxy.http.get(znode("/")).problem(401, "unauthenticated")["detail"]
+        )
+        assert name_at(proxy.http, **{"Authorization": f"Bearer {ensemble.token}"}) == "alice"
+
+
+def test_it_refuses_to_be_its_own_node():
+    port = str(free_port())
+    ended = aviary.run("proxy", "--port", port, "-e", f"localhost:{port}")
+    assert ended.returncode == 64 and "the proxy's own address" in ended.stderr
+
+
+def test_plain_http_at_a_node_is_told_the_way(ensemble):
+    node = ensemble.members[0]
+    answer = raw_exchange(node.port, b"GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n\r\n")
+    head, _, body = answer.decode().partition("\r\n\r\n")
+    assert head.startswith("HTTP/1.1 400") and "Connection: close" in head
+    assert "Aviary-Node" not in head and "https" in body and "`aviary proxy`" in body
+    plain = f"http://127.0.0.1:{node.port}"
+    ended = ensemble.attempt("set", "/a", "b", "-e", f"{plain},{plain}", "--timeout", "0s")
+    assert ended.returncode == 69 and "this port has TLS" in ended.stderr
+
+
+@pytest.fixture
+def foreign_port(tmp_path):
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield server.server_port
+        server.shutdown()
+
+
+@pytest.mark.parametrize("host", ["remote.test", "127.0.0.1"])
+def test_a_foreign_page_gets_nothing(proxy, browser, foreign_port, host):
+    proxy.http.put(znode("/secret"), "sesame").expect(200, 201)
+    statuses = []
+    with browser.new_page() as page:
+        page.goto(f"http://{host}:{foreign_port}/")
+        page.on("response", lambda response: statuses.append(response.status))
+        page.evaluate(
+            """async url => {
+              await fetch(url + '/secret', { method: 'POST', body: 'x', mode: 'no-cors' })
+              await fetch(url + '/secret', { mode: 'no-cors' }).catch(() => {})
+              await fetch(url + '/secret', { method: 'DELETE' }).catch(() => {})
+            }""",
+            proxy.url + "/v1/znodes",
+        )
+        assert statuses and set(statuses) <= {401, 403}
+        with page.expect_response(proxy.url + "/v1/znodes/secret") as followed:
+            page.evaluate("url => { location = url }", proxy.url + "/v1/znodes/secret")
+        assert followed.value.status == 401
+    assert proxy.http.get(znode("/secret")).json["stat"]["numChildren"] == 0
+
+
+def test_the_dashboard_shows_whose_login_it_uses(proxy, browser):
+    proxy.http.put(znode("/color"), "blue").expect(200, 201)
+    with Relay(proxy.port) as tunnel, browser.new_page(viewport=DESKTOP) as page:
+        page.goto(f"http://localhost:{tunnel.port}/#/tree/color")
+        expect(page.get_by_role("button", name="alice, through the proxy")).to_be_visible()
+        expect(page.locator("pre.value")).to_have_text("blue")
+        proxy.http.put(znode("/color"), "green").expect(200)
+        expect(page.locator("pre.value")).to_have_text("green")
+        press(page, "Delete")
+        finish(page, "Delete")
+        eventually(lambda: proxy.http.get(znode("/color")).expect(404), "the page has deleted it")
+        expect(page.locator(".proxy")).to_have_count(0)
