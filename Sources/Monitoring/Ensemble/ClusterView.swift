@@ -109,10 +109,14 @@ package struct ClusterView: Equatable, Sendable {
     /// A weak entity tag. It does not depend on zxids, so it changes only if the change is
     /// important for a waiting client.
     package var tag: EntityTag {
-        var text = "\(id ?? "")|\(epoch)|\(leader ?? -1)|\(isHealthy)|\(alarms)|\(recovery)"
+        // Interpolating a struct or an array would use reflection, which is slow.
+        var text = String(
+            decoding: JSONWriter.object { $0.member("recovery", recovery) }, as: UTF8.self)
+        text += "|\(id ?? "")|\(epoch)|\(leader ?? -1)|\(alarms.joined(separator: " "))"
         text += isElecting ? "|electing" : advice.isEmpty ? "" : "|attention"
         for member in members {
-            text += "|\(member.id) \(member.role) \(member.phase ?? "") \(member.alarms)"
+            text += "|\(member.id) \(member.role) \(member.phase ?? "") "
+            text += member.alarms.joined(separator: " ")
             text += " \(member.isUp) \(member.failure?.rawValue ?? "") \(member.isLeftBehind)"
             text += " \(member.history?.source ?? -1) \(member.history?.shortfall?.rawValue ?? "")"
             text += member.wouldLose == nil ? "" : " loses"
