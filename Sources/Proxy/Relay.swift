@@ -58,6 +58,8 @@ final class Relay: Sendable {
         let length = answer.header("Content-Length").flatMap { Int($0) }
         let isStreamed = answer.stream != nil || incoming.method == .head && answer.status == 200
         let stream = isStreamed ? HTTPBodyStream(lengthBytes: length) : nil
+        // A server that stops would end the body as if it were complete.
+        stream?.onStopping { [weak stream] in stream?.abort() }
         exchange.respond(translation.response(to: answer, stream: stream))
         guard let stream, let pieces = answer.stream, let node = answer.endpoint else { return }
         await watch.during(node) { await Self.copy(pieces, to: stream) }
@@ -112,6 +114,7 @@ final class Relay: Sendable {
     ) async {
         let (drains, drained) = AsyncStream.makeStream(
             of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        stream.onDrained { drained.yield() }
         let copying = Task {
             var drains = drains.makeAsyncIterator()
             for try await piece in pieces {
@@ -119,9 +122,7 @@ final class Relay: Sendable {
             }
             try Task.checkCancellation()
         }
-        stream.onDrained { drained.yield() }
         stream.onClosed { copying.cancel() }
-        stream.onStopping { stream.abort() }
         let result = await withTaskCancellationHandler {
             await copying.result
         } onCancel: {
