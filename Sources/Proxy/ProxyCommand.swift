@@ -48,6 +48,7 @@ package struct ProxyCommand: AsyncParsableCommand {
         } catch {
             throw AviaryError(.other, "\(error). Choose another --port")
         }
+        try Self.reserveOnIPv6(port: server.port)
         output(line: "The proxy and the dashboard are at http://127.0.0.1:\(server.port)")
         let watching = Task { await relay.watch.run() }
         let greeting = Task { await Self.greet(relay) }
@@ -61,6 +62,24 @@ package struct ProxyCommand: AsyncParsableCommand {
             }
         }
         watching.cancel()
+    }
+
+    /// Browsers try `localhost` at ::1 first. A page that another user serves there would have the
+    /// proxy's origin. The socket stays open until the process ends.
+    private static func reserveOnIPv6(port: Int) throws(AviaryError) {
+        var address = sockaddr_in6()
+        address.sin6_family = sa_family_t(AF_INET6)
+        address.sin6_port = UInt16(port).bigEndian
+        address.sin6_addr = in6addr_loopback
+        let descriptor = socket(AF_INET6, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        let result = withUnsafeBytes(of: address) {
+            bind(
+                descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self),
+                socklen_t($0.count))
+        }
+        // Any other failure means that this machine has no IPv6.
+        guard result != 0, errno == EADDRINUSE else { return }
+        throw AviaryError(.other, "another program uses [::1]:\(port). Choose another --port")
     }
 
     private static func greet(_ relay: Relay) async {

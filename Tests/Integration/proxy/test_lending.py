@@ -77,6 +77,14 @@ def test_a_members_own_token_is_never_lent(ensemble, tmp_path):
         assert name_at(proxy.http, **{"Authorization": f"Bearer {ensemble.token}"}) == "alice"
 
 
+def test_nobody_else_can_serve_its_port_as_localhost(proxy):
+    with pytest.raises(OSError, match="in use"):
+        socket.create_server(("::1", proxy.port), family=socket.AF_INET6)
+    with socket.create_server(("::1", free_port()), family=socket.AF_INET6) as other:
+        ended = aviary.run("proxy", "--port", str(other.getsockname()[1]))
+    assert ended.returncode == 70 and "[::1]" in ended.stderr
+
+
 def test_it_refuses_to_be_its_own_node():
     port = str(free_port())
     ended = aviary.run("proxy", "--port", port, "-e", f"localhost:{port}")
