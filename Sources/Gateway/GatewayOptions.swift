@@ -34,7 +34,8 @@ package struct GatewayOptions: Sendable {
     /// By how much `jute.maxbuffer` exceeds its default. Znodes and transactions may be so much larger.
     package var extraBytes = 0
     /// The longest body of an import (`http.import.max`).
-    package var maximumImportBytes = 4 << 30
+    package var maximumImportBytes: Int = Self.usualImportBytes
+    package static let usualImportBytes: Int = 4 << 30
     /// How many committed transactions this node may discard without the approval of an
     /// administrator (`recovery.maxLostTransactions`).
     package var maxLostTransactions = 100

@@ -30,8 +30,14 @@ final class ProxyHandler: HTTPHandler {
             return .refuse(error.response())
         }
         guard route.uploads else { return .accept(limit: Self.maxBodyBytes) }
+        // A stranger must not fill the disk of the proxy's user.
+        if let reason = lending.reasonToWithhold(from: head), reason != .noLogin,
+            let explanation = reason.explanation
+        {
+            return .refuse(Problem(.unauthenticated, explanation).response())
+        }
         do {
-            return .receive(try SpooledBody(), limit: .max)
+            return .receive(try SpooledBody(), limit: GatewayOptions.usualImportBytes)
         } catch {
             return .refuse(Problem(spooling: error).response())
         }

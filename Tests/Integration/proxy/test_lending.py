@@ -50,6 +50,8 @@ def test_another_user_gets_nothing(proxy, user, reason):
     for options in ([], ["-X", "PUT"]):
         problem = json.loads(proxy.curl(znode("/theirs"), *options, user=user).communicate()[0])
         assert problem["status"] == 401 and reason in problem["detail"]
+    upload = proxy.curl("/v1/tree/theirs", "-T", "/dev/zero", user=user)
+    assert reason in json.loads(upload.communicate(timeout=20)[0])["detail"]
     assert proxy.process.output().count("has not named its user") == (user == 65534)
 
 
