@@ -39,9 +39,8 @@ package struct ProxyCommand: AsyncParsableCommand {
         var configuration = HTTPServerConfiguration()
         configuration.port = Int(port)
         configuration.findsPeerUsers = true
-        let server = HTTPServer(
-            configuration,
-            handler: ProxyHandler(relay, lending: lending, timeout: anonymous.timeout))
+        let handler = ProxyHandler(relay, lending: lending, timeout: anonymous.timeout)
+        let server = HTTPServer(configuration, handler: handler)
         let signals = Signals(SIGTERM, SIGINT)
         do {
             try server.start()
@@ -54,6 +53,7 @@ package struct ProxyCommand: AsyncParsableCommand {
         let greeting = Task { await Self.greet(relay) }
         await signals.wait()
         greeting.cancel()
+        await handler.finishWrites(within: .seconds(5))
         // The server waits for tasks, which need the threads of this function.
         await withCheckedContinuation { caller in
             Thread.detachNewThread {

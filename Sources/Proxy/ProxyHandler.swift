@@ -13,6 +13,8 @@ final class ProxyHandler: HTTPHandler {
     private let relay: Relay
     private let lending: LendingRule
     private let timeout: Duration
+    /// How many writes are under way, and whether the proxy refuses new ones.
+    private let writes: Mutex<(count: Int, isStopping: Bool)> = Mutex((0, false))
     private let hasReportedUnknownUser: Atomic<Bool> = Atomic(false)
 
     init(_ relay: Relay, lending: LendingRule, timeout: Duration) {
@@ -58,14 +60,31 @@ final class ProxyHandler: HTTPHandler {
                 "a request did not get the login, because the kernel has not named its user. Its client may have closed the connection, or be in another user namespace"
             )
         }
-        let task = Task { await relay.pass(request, forwarding, withheld: withheld, to: exchange) }
-        // The server also calls this when it stops. A write may then finish.
-        exchange.onGone {
-            if forwarding.manner == .read || route.wait != nil || exchange.hasPeerFinished {
-                task.cancel()
-            }
+        let isWrite = forwarding.manner != .read && route.wait == nil
+        guard !isWrite || beginWrite() else {
+            return Problem(.stopping, "The proxy is stopping.").response()
         }
+        let task = Task {
+            await relay.pass(request, forwarding, withheld: withheld, to: exchange)
+            if isWrite { writes.withLock { $0.count -= 1 } }
+        }
+        exchange.onGone { task.cancel() }
         return nil
+    }
+
+    private func beginWrite() -> Bool {
+        writes.withLock { writes in
+            if !writes.isStopping { writes.count += 1 }
+            return !writes.isStopping
+        }
+    }
+
+    /// Refuses new writes, and gives the others time to end. Their clients do not know the proxy's keys,
+    /// and so could not learn the outcome.
+    func finishWrites(within limit: Duration) async {
+        let end = ContinuousClock.now + limit
+        writes.withLock { $0.isStopping = true }
+        while writes.withLock({ $0.count > 0 }), .now < end, await pause(.milliseconds(10)) {}
     }
 
     func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {

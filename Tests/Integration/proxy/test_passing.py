@@ -1,7 +1,9 @@
 """What passes through the proxy while the members are healthy."""
 
 import json
+import os
 import signal
+import socket
 
 from harness.client import children, document, tree, znode
 from harness.waiting import eventually
@@ -77,6 +79,22 @@ def test_a_stop_breaks_streams_off(proxy):
         assert any("/told" in line for line in curl.stdout)
         assert proxy.process.terminate() == 0
         assert curl.wait() not in (0, -signal.SIGPIPE)
+
+
+def test_a_stop_lets_a_write_finish(tmp_path):
+    with (
+        socket.create_server(("127.0.0.1", 0)) as node,
+        RunningProxy(tmp_path, {}, "-e", f"127.0.0.1:{node.getsockname()[1]}") as proxy,
+        proxy.curl(znode("/last"), "-XPUT") as curl,
+    ):
+        connections = iter(lambda: node.accept()[0], None)
+        with next(each for each in connections if each.recv(4096).startswith(b"PUT")) as write:
+            os.kill(proxy.process.pid, signal.SIGTERM)
+            late = znode("/late", timeout="0s")
+            eventually(lambda: proxy.http.put(late).problem(503, "stopping"), "it is stopping")
+            write.sendall(b"HTTP/1.1 201 Created\r\nAviary-Node: 1\r\nContent-Length: 2\r\n\r\n{}")
+            assert curl.communicate()[0] == "{}"
+        proxy.process.wait(10)
 
 
 def test_it_starts_without_an_ensemble(tmp_path):
