@@ -69,19 +69,23 @@ struct Forwarding: Sendable {
         limit =
             ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
         needsFreshness =
-            manner == .read && route.hasConsistency && !head.headers.contains("Aviary-Min-Zxid")
+            manner == .read && (route.hasConsistency || route.address == "/v1/history")
+            && !head.headers.contains("Aviary-Min-Zxid")
             && !query.contains("at")
+        // A node prefers the parameter to the header. It explains why a new session has none.
+        if let stated = try query.text("timeout"), route.address != "/v1/sessions" {
+            request = request.with(parameter: "timeout", nil).with(
+                header: "Request-Timeout", stated)
+        }
         if manner != .once { request = request.repeatable() }
         request.hasBorrowedKey = manner == .ownKey
-        request.isFinal = Self.isAboutRequest
+        request.isFinal = { error, _ in Self.isAboutRequest(error) }
         if let wait = route.wait {
             request.timedWait = (now, wait)
             request.patience = wait + timeout + .seconds(1)
-            // A second wait from "now" would skip the events in between.
-            if route.address == "/v1/events", try query.text("since") ?? "now" == "now",
-                !head.headers.contains("Last-Event-ID")
-            {
-                request.isFinal = { _ in true }
+            // A second wait from "now" would skip the events during the first one.
+            if route.address == "/v1/events", try query.text("since") ?? "now" == "now" {
+                request.isFinal = { Self.isAboutRequest($0) || $1 > .milliseconds(250) }
             }
         } else if route.mayTakeLong || query.contains("recursive") {
             request = request.withLongTimeout()

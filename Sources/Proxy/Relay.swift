@@ -90,17 +90,27 @@ final class Relay: Sendable {
         let start = ContinuousClock.now
         do {
             var local = request.with(header: "Aviary-Min-Zxid", "\(zxid)")
-            local.isFinal = { request.isFinal($0) || ZxidFloor.isAboutFloor($0) }
+            local.isFinal = { request.isFinal($0, $1) || ZxidFloor.isAboutFloor($0) }
+            // An attempt sets this only for a GET without a wait. A node that lags must say so soon.
+            if request.timedWait == nil { local = local.with(header: "Request-Timeout", "1s") }
             return try await client.send(local, within: limit)
         } catch {
             guard ZxidFloor.isAboutFloor(error) else { throw error }
         }
-        let confirmed = request.with(parameter: "maxStale", nil)
-            .with(parameter: "consistency", "linearizable")
+        // The history has no linearizable read, so another read moves its node forward.
+        let isOfHistory = request.target.hasPrefix("/v1/history")
+        let confirmed =
+            isOfHistory
+            ? Request(.GET, "/v1/cluster/members?consistency=linearizable").with(
+                header: "Authorization", request.headers["Authorization"])
+            : request.with(parameter: "maxStale", nil).with(
+                parameter: "consistency", "linearizable")
         do {
             let answer = try await client.send(confirmed, within: max(.zero, start + limit - .now))
             floor.withLock { $0.verify(zxid, by: answer) }
-            return answer
+            guard isOfHistory else { return answer }
+            return try await client.send(
+                request.with(header: "Aviary-Min-Zxid", answer.zxid), within: limit)
         } catch {
             if let refusal = error.response { floor.withLock { $0.verify(zxid, by: refusal) } }
             throw error

@@ -99,12 +99,24 @@ import Testing
         ("?wait=5s", true), ("?wait=5s&since=now", true), ("?wait=5s&since=oldest", false),
         ("", false),
     ])
-    func `a wait for events is repeated only with a cursor`(query: String, isFinal: Bool) throws {
-        #expect(try forwarding("GET /v1/events" + query).request.isFinal(.cancelled) == isFinal)
+    func `a wait for events is repeated only with a cursor, or at once`(
+        query: String, isFinal: Bool
+    ) throws {
+        // A node reads this header only for a stream.
+        let request = try forwarding("GET /v1/events" + query, ["Last-Event-ID: 1"]).request
+        #expect(request.isFinal(.cancelled, .seconds(1)) == isFinal)
+        #expect(!request.isFinal(.cancelled, .milliseconds(5)))
+    }
+
+    @Test func `the client's timeout becomes a header, which an attempt can shorten`() throws {
+        let request = try forwarding("GET /v1/znodes/a?raw&timeout=2s").request
+        #expect(request.target == "/v1/znodes/a?raw" && request.headers["Request-Timeout"] == "2s")
+        #expect(try forwarding("POST /v1/sessions?timeout=2s").request.target.contains("timeout"))
     }
 
     @Test(arguments: [
         ("GET /v1/znodes/a", "Accept: */*", true), ("POST /v1/reads", "Accept: */*", true),
+        ("GET /v1/history", "Accept: */*", true),
         ("GET /v1/znodes/a", "Aviary-Min-Zxid: 1", false),
         ("GET /v1/znodes/a?at=10m", "Accept: */*", false),
         ("GET /v1/cluster", "Accept: */*", false), ("PUT /v1/znodes/a", "Accept: */*", false),

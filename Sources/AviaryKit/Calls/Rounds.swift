@@ -84,7 +84,9 @@ struct Rounds {
             // Otherwise a frozen node would use up the time of each short call.
             context.memory.order.failOver(index)
         }
-        if request.hasOneAttempt || failure.contact > .nothing && request.isFinal(failure.error) {
+        if request.hasOneAttempt
+            || failure.contact > .nothing && request.isFinal(failure.error, context.now - start)
+        {
             return failure
         }
         failures.add(failure, at: index)

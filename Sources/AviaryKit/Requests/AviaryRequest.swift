@@ -24,7 +24,7 @@ public struct AviaryRequest: Sendable {
     /// If so, the caller has a better request for the second attempt.
     package var hasOneAttempt: Bool = false
     /// Picks the failures at a node after which the caller has a better request, or must not repeat it.
-    package var isFinal: @Sendable (AviaryError) -> Bool = { _ in false }
+    package var isFinal: @Sendable (AviaryError, _ elapsed: Duration) -> Bool = { _, _ in false }
     /// Whether the idempotency key is that of another program, which may use it again. Such a key is
     /// never cancelled.
     package var hasBorrowedKey: Bool = false
@@ -91,7 +91,7 @@ public struct AviaryRequest: Sendable {
     package func waitingAsSubscription(_ wait: Duration = .seconds(10)) -> Self {
         var request = waiting(wait)
         request.isOfSubscription = true
-        request.isFinal = { $0.code == "busy" }
+        request.isFinal = { error, _ in error.code == "busy" }
         return request
     }
 

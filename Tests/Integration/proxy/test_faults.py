@@ -82,7 +82,16 @@ def test_waits_leave_a_failed_node(busy, proxy, fault):
     assert poll.communicate(timeout=20)[0] == "new"
 
 
-def test_reads_go_on_after_the_ensemble_has_gone_back(busy, proxy):
+@pytest.mark.parametrize(
+    ("method", "target", "body"),
+    [
+        ("HEAD", znode("/value"), None),
+        ("GET", znode("/value", timeout="2s"), None),
+        ("GET", "/v1/history?path=/value", None),
+        ("POST", "/v1/reads", '{"operations": [{"op": "get", "path": "/value"}]}'),
+    ],
+)
+def test_reads_go_on_after_the_ensemble_has_gone_back(busy, proxy, method, target, body):
     busy.app.stop()
     proxy.http.put(znode("/value"), "old").expect(201)
     for node in busy.members:
@@ -96,12 +105,20 @@ def test_reads_go_on_after_the_ensemble_has_gone_back(busy, proxy):
         shutil.rmtree(node.data / "version-2")
         (node.folder / "copy").rename(node.data / "version-2")
     start(*busy.members)
-    for method in ("HEAD", "GET"):
-        assert (
-            proxy.http.request(method, znode("/value", raw=True))
-            .expect(200)
-            .headers["Content-Length"]
-            == "3"
-        )
+    proxy.http.request(method, target, body).expect(200)
     assert proxy.http.get(znode("/value", raw=True)).text == "old"
     proxy.http.put(znode("/value"), "newer").expect(200)
+
+
+def test_reads_go_on_after_a_restore(busy, proxy):
+    busy.app.stop()
+    founder = busy.members[0]
+    proxy.http.put(znode("/value"), "old").expect(201)
+    busy.run("snapshot", founder.folder / "saved")
+    lost = proxy.http.put(znode("/value"), "new").expect(200).zxid
+    for node in busy.members:
+        node.process.terminate()
+    founder.run("restore", founder.folder / "saved", "--yes")
+    founder.start().wait_until_current()
+    assert proxy.http.get(znode("/value", raw=True)).expect(200).text == "old"
+    proxy.http.get(znode("/value"), Aviary_Min_Zxid=lost).problem(410, "zxid-diverged")
