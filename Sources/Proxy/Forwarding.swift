@@ -83,9 +83,13 @@ struct Forwarding: Sendable {
         if let wait = route.wait {
             request.timedWait = (now, wait)
             request.patience = wait + timeout + .seconds(1)
-            // A second wait from "now" would skip the events during the first one.
+            // A second wait from "now" would skip the events during the first one. Only a node that
+            // refuses at once has not begun to wait.
             if route.address == "/v1/events", try query.text("since") ?? "now" == "now" {
-                request.isFinal = { Self.isAboutRequest($0) || $1 > .milliseconds(250) }
+                request.isFinal = { error, elapsed in
+                    error.response == nil || elapsed > .milliseconds(250)
+                        || Self.isAboutRequest(error)
+                }
             }
         } else if route.mayTakeLong || query.contains("recursive") {
             request = request.withLongTimeout()

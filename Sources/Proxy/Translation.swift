@@ -21,11 +21,15 @@ struct Translation {
         if let refusal = error.response, isWholeTruth(error) { return response(to: refusal) }
         let detail = "Through the proxy: " + error.description.replacing("\n ", with: "")
         if error.kind == .usage { return Problem(.badRequest, detail).response() }
-        if manner == .read || error.outcome == .notApplied {
-            return Problem(.noQuorum, detail).response()
+        // The call has ended although another node may work.
+        if error.isTemporary, manner == .read {
+            let advice =
+                ". Its node has failed, and a second wait would skip events. Ask with since."
+            return Problem(.stopping, detail + advice).response()
         }
-        var problem = Problem(.outcomeUnknown, detail)
-        if error.outcome == .applied { problem.outcome = .applied }
+        let mayBeRepeated = manner == .read || manner == .harmless || error.outcome == .notApplied
+        var problem = Problem(mayBeRepeated ? .noQuorum : .outcomeUnknown, detail)
+        if manner != .read { problem.outcome = .init(rawValue: error.outcome.rawValue) ?? .unknown }
         return problem.response()
     }
 

@@ -104,8 +104,10 @@ import Testing
     ) throws {
         // A node reads this header only for a stream.
         let request = try forwarding("GET /v1/events" + query, ["Last-Event-ID: 1"]).request
-        #expect(request.isFinal(.cancelled, .seconds(1)) == isFinal)
-        #expect(!request.isFinal(.cancelled, .milliseconds(5)))
+        let refusal = AviaryError(Answer(status: 503), nil)
+        #expect(request.isFinal(.cancelled, .milliseconds(5)) == isFinal)
+        #expect(request.isFinal(refusal, .seconds(1)) == isFinal)
+        #expect(!request.isFinal(refusal, .milliseconds(5)))
     }
 
     @Test func `the client's timeout becomes a header, which an attempt can shorten`() throws {

@@ -57,7 +57,7 @@ private func answer(_ reply: String, zxid: Int = 1) -> Answer {
                 .harmless, ["lost", "410 session-expired"], "410 session-expired not-applied",
                 "PUT PUT"
             ),
-            (.harmless, ["lost", "503 electing"], "504 outcome-unknown unknown", "PUT PUT"),
+            (.harmless, ["lost", "503 electing"], "503 no-quorum unknown", "PUT PUT"),
             (.ownKey, ["lost", "412 x"], "504 outcome-unknown unknown", "PUT PUT"),
             (.ownKey, ["409 slot-lost"], "409 slot-lost unknown", "PUT"),
             (

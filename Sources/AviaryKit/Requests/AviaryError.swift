@@ -19,7 +19,7 @@ public struct AviaryError: Error, CustomStringConvertible {
     /// Whether the request has changed anything.
     public internal(set) var outcome: Outcome
     /// Whether the same request may be sent again, and may then succeed.
-    var isTemporary: Bool = false
+    package internal(set) var isTemporary: Bool = false
     /// The node's whole response, if this error is its refusal. After an outage, the last refusal of a
     /// node that has changed nothing.
     package internal(set) var response: AviaryAnswer?

@@ -10,7 +10,7 @@ import threading
 import pytest
 from harness import CANNOT, aviary
 from harness.access import bearer
-from harness.client import raw_exchange, znode
+from harness.client import Client, znode
 from harness.ports import free_port
 from harness.relay import Relay
 from harness.waiting import eventually
@@ -95,10 +95,11 @@ def test_it_refuses_to_be_its_own_node():
 
 def test_plain_http_at_a_node_is_told_the_way(ensemble):
     node = ensemble.members[0]
-    answer = raw_exchange(node.port, b"GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n\r\n")
-    head, _, body = answer.decode().partition("\r\n\r\n")
-    assert head.startswith("HTTP/1.1 400") and "Connection: close" in head
-    assert "Aviary-Node" not in head and "https" in body and "`aviary proxy`" in body
+    with Client(node.port) as http:
+        for answer in (http.get("/v1/cluster"), http.put(znode("/a"), "b" * 2_000)):
+            assert answer.expect(400).headers["Connection"] == "close"
+            assert "Aviary-Node" not in answer.headers
+            assert "https" in answer.text and "`aviary proxy`" in answer.text
     plain = f"http://127.0.0.1:{node.port}"
     ended = ensemble.attempt("set", "/a", "b", "-e", f"{plain},{plain}", "--timeout", "0s")
     assert ended.returncode == 69 and "this port has TLS" in ended.stderr
