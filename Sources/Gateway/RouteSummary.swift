@@ -7,6 +7,8 @@ package struct RouteSummary: Sendable {
     package let acceptsKey: Bool
     package let onlyReads: Bool
     package let uploads: Bool
+    /// Whether it is a file of the dashboard or a health check, which is the same for every client.
+    package let isImpersonal: Bool
     /// Whether a read can ask for a certain freshness.
     package let hasConsistency: Bool
     /// Whether its work grows with the data, so that a healthy node may be silent for long.
@@ -23,6 +25,7 @@ package struct RouteSummary: Sendable {
         acceptsKey = traits.contains(.fenced)
         onlyReads = method == .get || method == .options || traits.contains(.onlyReads)
         uploads = traits.contains(.uploads)
+        isImpersonal = traits.contains(.file) || traits.isSuperset(of: [.open, .essential])
         hasConsistency = operation?.parameters.contains("consistency") == true
         mayTakeLong =
             !traits.isDisjoint(with: [.administrative, .planned])

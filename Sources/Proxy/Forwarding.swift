@@ -37,6 +37,8 @@ struct Forwarding: Sendable {
     let limit: Duration
     /// Whether the proxy keeps this read from going back in time.
     let needsFreshness: Bool
+    /// Whether it is sent without the login if a node refuses that. The dashboard can then say why.
+    let worksWithoutLogin: Bool
 
     /// Refuses what the proxy never passes on.
     static func check(_ head: HTTPRequestHead, _ route: RouteSummary, members: [Endpoint])
@@ -68,6 +70,7 @@ struct Forwarding: Sendable {
         // The answer is "ready" if any node is, and a health check must not wait for that.
         limit =
             ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
+        worksWithoutLogin = route.isImpersonal
         needsFreshness =
             manner == .read && (route.hasConsistency || route.address == "/v1/history")
             && !head.headers.contains("Aviary-Min-Zxid")

@@ -83,6 +83,10 @@ package struct ProxyCommand: AsyncParsableCommand {
     }
 
     private static func greet(_ relay: Relay) async {
+        if relay.login == nil {
+            printNotice(
+                "there is no login to lend. If the nodes need a token, run `aviary login` first")
+        }
         do {
             try await (relay.login ?? relay.anonymous).printIdentity()
         } catch {

@@ -48,6 +48,10 @@ final class Relay: Sendable {
         let answer: Answer
         do {
             answer = try await call(request, forwarding, with: client)
+        } catch
+            where error.response?.status == 401 && withheld == nil && forwarding.worksWithoutLogin
+        {
+            return await pass(incoming, forwarding, withheld: .noLogin, to: exchange)
         } catch {
             if let refusal = error.response { floor.withLock { $0.raise(to: refusal) } }
             exchange.respond(translation.response(to: error))

@@ -10,6 +10,9 @@ struct Translation {
         "connection", "content-length", "date", "keep-alive", "transfer-encoding",
     ]
 
+    private static let refusedLogin: String? =
+        "The proxy's login is refused. Log in again, and then start the proxy again."
+
     let manner: Forwarding.Manner
     /// Why the request did not have the login; nil if it had.
     let withheld: LendingRule.Reason?
@@ -51,7 +54,9 @@ struct Translation {
             let lowercased = name.lowercased()
             if Self.localHeaders.contains(lowercased) { continue }
             if hasProxysKey, lowercased == "aviary-key-next" { continue }
-            headers.add(foreignName: name, value: value)
+            // A browser would ask for a password, although the login is the trouble.
+            let isOfLogin = withheld == nil && lowercased == "www-authenticate"
+            headers.add(foreignName: name, value: isOfLogin ? #"Bearer realm="aviary""# : value)
         }
         // The dashboard recognizes the proxy by this header.
         headers.add("Via", "1.1 aviary-proxy")
@@ -65,7 +70,8 @@ struct Translation {
     /// A node cannot know why a request lacks the login.
     private func explainedBody(of answer: Answer) -> [UInt8] {
         let key = Array(#""detail":""#.utf8)
-        guard answer.status == 401, let explanation = withheld?.explanation,
+        guard answer.status == 401,
+            let explanation = withheld.map(\.explanation) ?? Self.refusedLogin,
             let place = answer.body.firstRange(of: key)?.upperBound
         else { return answer.body }
         assert(!explanation.contains("\""), "the explanation is not escaped")

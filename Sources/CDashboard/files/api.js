@@ -206,6 +206,9 @@ export async function connect() {
   }
 }
 
+/** Why `aviary proxy` has no usable login; null if the page does not come through it. */
+const proxysReason = error => error.message.includes('The proxy') ? error.message : null
+
 /** What a node says about the user and the ensemble; null if it does not answer, or refuses. */
 async function look(node, signal, mayAsk) {
   if (Date.now() - refusals.get(node) < 60_000) return null
@@ -221,7 +224,7 @@ async function look(node, signal, mayAsk) {
     if (error.status !== 401 && error.status !== 403) return null
     refusals.set(node, Date.now())
     if (node === home) sessionStorage.removeItem(keptSignIn)
-    if (mayAsk) news.dispatchEvent(new CustomEvent('refused', { detail: sender.token && `The node at ${node} does not accept your token. ${error.message}` }))
+    if (mayAsk) news.dispatchEvent(new CustomEvent('refused', { detail: sender.token ? `The node at ${node} does not accept your token. ${error.message}` : proxysReason(error) }))
     return null
   }
 }

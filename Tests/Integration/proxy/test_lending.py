@@ -79,6 +79,19 @@ def test_a_members_own_token_is_never_lent(ensemble, tmp_path):
         assert name_at(proxy.http, **{"Authorization": f"Bearer {ensemble.token}"}) == "alice"
 
 
+def test_a_revoked_login_is_named(ensemble, tmp_path, browser):
+    token = ensemble.run("access", "add", "carol", "read")
+    with RunningProxy(tmp_path, ensemble.login_variables, "--token", token) as proxy:
+        eventually(lambda: name_at(proxy.http) == "carol", "the token works")
+        ensemble.run("access", "revoke", "carol")
+        refused = eventually(lambda: proxy.http.get(znode("/")).expect(401), "it is revoked")
+        assert refused.json["detail"].startswith("The proxy's login is refused.")
+        proxy.http.get("/readyz").expect(200)
+        with browser.new_page() as page:
+            page.goto(proxy.url)
+            expect(page.get_by_role("dialog")).to_contain_text("start the proxy again")
+
+
 def test_nobody_else_can_serve_its_port_as_localhost(proxy):
     with pytest.raises(OSError, match="in use"):
         socket.create_server(("::1", proxy.port), family=socket.AF_INET6)
