@@ -12,6 +12,7 @@ struct DeclaredRestore {
     let declaration: DeclaredSettings
     /// Nil for the node's data, or else its newest backup.
     let source: String?
+    var sourceLogs: String?
 
     func run(isDryRun: Bool, confirm: () throws -> Void) async throws {
         let present = try ExistingNode(declaration)
@@ -76,7 +77,7 @@ struct DeclaredRestore {
 
     /// Nil if this node has nothing to restore.
     private func chosenState(_ present: ExistingNode) throws -> RestoredState? {
-        if let source { return try RestoredState(from: source, for: present) }
+        if let source { return try RestoredState(from: source, logs: sourceLogs, for: present) }
         if try present.data() != nil {
             let own = try RestoredState(from: nil, for: present, mayBeInUse: true)
             if own.restoration.zxid > .zero { return own }

@@ -42,6 +42,11 @@ package struct RestoreCommand: AsyncParsableCommand {
             "A folder of backups, a snapshot file or a data directory (default: this node's data).",
         completion: .file())
     var source: String?
+    @Option(
+        help: .init(
+            "The source's dataLogDir, if its log is in another folder.", valueName: "folder"),
+        completion: .directory)
+    var dataLogDir: String?
     @Option(help: MemberAddress.help) var address: MemberAddress?
     @Option(
         help: .init(
@@ -71,19 +76,26 @@ package struct RestoreCommand: AsyncParsableCommand {
     package func validate() throws {
         if ca != nil, newCa { throw ValidationError("Use --ca or --new-ca, not both.") }
         if source == "" { throw ValidationError("The source must not be empty.") }
+        if dataLogDir != nil, source == nil || dataLogDir == "" {
+            throw ValidationError(
+                "--data-log-dir needs a folder, and a data directory as the source.")
+        }
     }
 
     package func run() async {
         await runSetUpCommand {
             // These paths start at the user's working directory, which `ExistingNode` leaves.
             let path = source.map(absolutePath)
+            let logs = dataLogDir.map(absolutePath)
             if dir == nil, let declaration = try DeclaredSettings(ContainerVolume.draft()) {
                 guard address == nil, ca == nil, !newCa, settings.isEmpty else {
                     throw SetUpError(
                         "a declared node keeps its address, CA and settings; leave these options out"
                     )
                 }
-                return try await DeclaredRestore(declaration: declaration, source: path).run(
+                return try await DeclaredRestore(
+                    declaration: declaration, source: path, sourceLogs: logs
+                ).run(
                     isDryRun: dryRun
                 ) {
                     try confirm("the writes after this state may be lost")
@@ -92,6 +104,7 @@ package struct RestoreCommand: AsyncParsableCommand {
             let given = try ca.map { try AuthorityFolder($0).pair() }
             var record = SetUpRecord(command: .restore)
             record.request["source"] = path
+            record.request["logs"] = logs
             record.request["ca"] =
                 newCa ? "new" : given.flatMap { Certificate(pem: $0.certificate)?.key }
             record.request["address"] = address.map { Server(id: 1, at: $0).addresses }
@@ -134,7 +147,7 @@ package struct RestoreCommand: AsyncParsableCommand {
         // A folder may have got a newer backup meanwhile.
         guard let path = done.request["source"], path != present.directory else { return true }
         return try done.restoredZxid
-            == "\(RestoredState(from: path, for: present).restoration.zxid)"
+            == "\(RestoredState(from: path, logs: done.request["logs"], for: present).restoration.zxid)"
     }
 
     private func restore(
@@ -151,7 +164,8 @@ package struct RestoreCommand: AsyncParsableCommand {
             }
             try await present.home.stop(in: present.directory) {}
         }
-        let state = try RestoredState(from: asked.request["source"], for: present)
+        let state = try RestoredState(
+            from: asked.request["source"], logs: asked.request["logs"], for: present)
         let own = try server(present)
         var members = try Membership(alone: own)
         members.version = state.restoration.base

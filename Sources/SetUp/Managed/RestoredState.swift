@@ -24,8 +24,10 @@ struct RestoredState {
 
     private var tree: DataTree { restoration.tree }
 
-    /// `path` is nil for the node's own data.
-    init(from path: String?, for present: ExistingNode, mayBeInUse: Bool = false) throws {
+    /// `path` is nil for the node's own data. `logs` is the source's `dataLogDir`.
+    init(
+        from path: String?, logs: String? = nil, for present: ExistingNode, mayBeInUse: Bool = false
+    ) throws {
         let (disk, path) = (PosixDisk(), path ?? present.directory)
         isOwn = path == present.directory
         if isOwn, try present.data() == nil {
@@ -36,13 +38,13 @@ struct RestoredState {
         let backup = try BackupFolder(path, on: disk).latestFile()
         origin = isOwn ? "this node's own data, in \(path)" : backup ?? path
         // The logs of the node's own data, also of those that were set aside.
-        let logs =
+        let ownLogs =
             isOwn || path.hasPrefix(present.directory + "/set-aside/")
             ? present.configuration.folders.logDirectory.map {
                 $0 + path.dropFirst(present.directory.count)
             } : nil
         restoration = try withFileProgress("reading") { disk throws(StorageError) in
-            let source = try DataSource(backup ?? path, logDirectory: logs, on: disk)
+            let source = try DataSource(backup ?? path, logDirectory: logs ?? ownLogs, on: disk)
             return try Restoration(to: nil, from: source, mayBeInUse: mayBeInUse)
         }
         access = AccessList(in: restoration.tree)

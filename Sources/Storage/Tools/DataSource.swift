@@ -53,7 +53,8 @@ package struct DataSource: Sendable {
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
         if let logs = try directory.markers.missingLogFolder() {
             throw .refused(
-                "the logs of \(path) are in \(logs): add --data-log-dir, or name a snapshot file")
+                "the logs of \(path) are in \(logs): name that folder with --data-log-dir. For `data diff`, compare the result of `aviary data restore` instead"
+            )
         }
         kind = .directory(directory)
     }

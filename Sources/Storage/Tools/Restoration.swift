@@ -109,8 +109,9 @@ package struct Restoration: Sendable {
             if point == nil, !history.hasLog, try !directory.isWrittenByAviary() {
                 throw .refused(
                     """
-                    \(source.path) has no log, so the newest transactions may be missing: add \
-                    --data-log-dir, or name a snapshot file
+                    \(source.path) has no log, so the newest transactions may be missing: name \
+                    ZooKeeper's dataLogDir with --data-log-dir. If the logs are lost, name a snapshot \
+                    file, which lacks all later writes
                     """)
             }
             let target = try history.target(for: point, now: 1_000 * now)
