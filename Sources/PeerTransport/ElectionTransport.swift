@@ -285,7 +285,7 @@ extension ElectionTransport {
         do {
             connection = try addConnection(to: channel, helloTimeout: nil)
         } catch {
-            logger.warning("cannot use an election connection: \(error)")
+            logger.warning("cannot use an election connection: \(describe(connectionError: error))")
             channel.close(promise: nil)
             return
         }

@@ -58,7 +58,9 @@ package final class LeaderConnection {
                 if case .success(let channel) = result { channel.close(promise: nil) }
                 logger.debug(
                     "cannot reach the leader's quorum port",
-                    metadata: ["address": "\(address)", "error": "\(error)"])
+                    metadata: [
+                        "address": "\(address)", "error": "\(describe(connectionError: error))",
+                    ])
                 return onClosed(.connectFailed(describe(connectionError: error)))
             }
             onConnected()

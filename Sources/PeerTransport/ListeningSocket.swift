@@ -92,7 +92,9 @@ package final class ListeningSocket {
                         let actual = self.address ?? address
                         reopen(on: actual, whenClosed: channel)
                         return actual
-                    }.mapError { BindError(address: address, problem: "\($0)") }
+                    }.mapError {
+                        BindError(address: address, problem: describe(connectionError: $0))
+                    }
                     eventLoop.assumeIsolated().execute { [self] in
                         if !isClosed { whenBound(bound) }
                     }
@@ -151,7 +153,9 @@ package final class ListeningSocket {
                 try result.get()
                 try accept(channel)
             } catch {
-                warn("refused a connection from \(channel.remoteName): \(error)")
+                warn(
+                    "refused a connection from \(channel.remoteName): \(describe(connectionError: error))"
+                )
                 // After a failed handshake, the handler sends an alert and closes the connection.
                 if case .success = result { channel.close(promise: nil) }
             }
