@@ -21,17 +21,19 @@ package struct InstalledService: LocalNodes {
         let volume = folder == nil && !Self.isInCharge ? ContainerVolume() : nil
         let home = folder ?? volume?.folder ?? Self.folder
         let file = home + "/aviary.cfg"
-        var configuration: Configuration
+        var draft: ConfigurationDraft
         do {
-            configuration = try
+            draft =
+                try
                 (volume == nil
                 ? ConfigurationDraft(file: file, environment: [:], arguments: [])
-                : ContainerVolume.draft()).configuration
+                : ContainerVolume.draft())
         } catch {
             // Without the package, the usual address applies.
             if folder == nil { return nil }
             throw AviaryError(.usage, "\(error)")
         }
+        var configuration = draft.configuration
         if volume != nil {
             configuration.dataDirectory = absolutePath(configuration.dataDirectory)
         } else if folder == nil {
@@ -54,6 +56,12 @@ package struct InstalledService: LocalNodes {
                     "\(file) was not made by `aviary init` or `aviary join`; use --endpoints")
             }
             return anyService && isRunning ? Self.connection(to: configuration) : nil
+        }
+        if !isRunning {
+            draft.finish()
+            if let lack = draft.configuration.lackOfAddress(file: file) {
+                throw AviaryError(.unavailable, lack)
+            }
         }
         var connection = Self.connection(to: configuration)
         if access(data, X_OK) != 0 {

@@ -37,7 +37,7 @@ struct ConfigCommand: ParsableCommand {
             if becomeServiceUser(ifOwning: draft.configuration.dataDirectory) {
                 draft = Preflight.draft(file: file, arguments: settings)
             }
-            let preflight = Preflight(draft)
+            let preflight = Preflight(draft, file: file)
             let configuration = preflight.configuration
             let web = configuration.http.web
             web.warnings(now: Int(Node.wallClock / 1_000)).forEach(warn)

@@ -100,10 +100,16 @@ package struct InitCommand: AsyncParsableCommand {
         guard let own = present.own, own.hasAddresses(of: Server(id: own.id, at: address)),
             present.hasStatedSettings
         else {
+            if let advice = try present.adviceOnCopy() {
+                throw SetUpError(
+                    "\(advice). To found another ensemble, move the copy away too, and remove the lines cluster.managed and cluster.id from \(present.home.file)"
+                )
+            }
             throw SetUpError(
                 """
                 this node is set up already, with another address or other settings. Change settings in \(present.home.file). \
-                The only member of an ensemble gets a new address with `\(present.home.commandLine("restore --address NEW"))`
+                The only member of an ensemble gets a new address with `\(present.home.commandLine("restore --address NEW"))`, \
+                and one of several with `\(present.home.commandLine("join INVITATION --address NEW --replace \(present.own?.id ?? 1)"))`
                 """)
         }
         printAndFlush("This node is set up already, as member \(own.id). Nothing was changed.")

@@ -158,7 +158,8 @@ package struct InvitedJoin {
                 members[own.id] != nil
             {
                 throw SetUpError(
-                    "this node is member \(own.id) of that ensemble. To give it a new address, add --replace \(own.id)"
+                    try present.adviceOnCopy()
+                        ?? "this node is member \(own.id) of that ensemble. To give it a new address, add --replace \(own.id)"
                 )
             }
             if present.isComplete, let name = grant.ensembles.first,

@@ -6,12 +6,7 @@ import Jute
 enum PortCheck {
     /// Why this machine cannot listen there; nil if it can. Port 0 checks only the host.
     static func obstacle(toListeningAt address: HostPort) -> String? {
-        let errors = mapSockets(for: address) { descriptor, found -> Int32 in
-            var reuse: Int32 = 1
-            setsockopt(
-                descriptor, SOL_SOCKET, SO_REUSEADDR, &reuse, socklen_t(MemoryLayout<Int32>.size))
-            return bind(descriptor, found.ai_addr, found.ai_addrlen) == 0 ? 0 : errno
-        }
+        let errors = errorsOfBinding(address)
         if errors.contains(EADDRINUSE) {
             return
                 "\(address) is in use; other ports are set with --http-port and --address HOST:PORT:PORT"
@@ -20,7 +15,23 @@ enum PortCheck {
         guard let first = errors.first else { return obstacle(toResolving: address.host) }
         return first != EADDRNOTAVAIL
             ? "cannot listen at \(address): \(String(cString: strerror(first)))"
-            : "\(address.host) is not an address of this machine. If it is translated (NAT), add --http-address 0.0.0.0 --quorum-listen-on-all-ips"
+            : "\(address.host) is not an address of this machine. Name this machine's with --address. If it is translated (NAT), add --http-address 0.0.0.0 --quorum-listen-on-all-ips"
+    }
+
+    /// Whether a host has IP addresses, and none is this machine's.
+    static func isForeign(_ host: String) -> Bool {
+        let errors = errorsOfBinding(HostPort(host: host, port: 0))
+        return !errors.isEmpty && errors.allSatisfy { $0 == EADDRNOTAVAIL }
+    }
+
+    /// For each IP address, zero or the error.
+    private static func errorsOfBinding(_ address: HostPort) -> [Int32] {
+        mapSockets(for: address) { descriptor, found in
+            var reuse: Int32 = 1
+            setsockopt(
+                descriptor, SOL_SOCKET, SO_REUSEADDR, &reuse, socklen_t(MemoryLayout<Int32>.size))
+            return bind(descriptor, found.ai_addr, found.ai_addrlen) == 0 ? 0 : errno
+        }
     }
 
     static func obstacle(toResolving host: String) -> String? {

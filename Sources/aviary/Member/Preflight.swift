@@ -25,7 +25,7 @@ struct Preflight {
         }
     }
 
-    init(_ draft: consuming ConfigurationDraft) {
+    init(_ draft: consuming ConfigurationDraft, file: String? = nil) {
         let lack = draft.configuration.lackOfData
         draft.finish()
         configuration = draft.configuration
@@ -36,6 +36,9 @@ struct Preflight {
         }
         problems = draft.problems.map(\.description)
         warnings = draft.warnings
+        if problems.isEmpty, let lack = configuration.lackOfAddress(file: file) {
+            problems = [lack]
+        }
         problems += SecurityFiles.problems(of: configuration)
         if !draft.hasRefused(["dataDir", "dataLogDir"]) {
             checkData(knowsID: draft.problems.isEmpty)

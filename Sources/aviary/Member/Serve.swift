@@ -52,7 +52,7 @@ struct Serve: AsyncParsableCommand {
         let draft = Preflight.draft(file: file, arguments: settings)
         let declaration: DeclaredSettings?
         do { declaration = try DeclaredSettings(draft) } catch { fail(error) }
-        let preflight = Preflight(draft)
+        let preflight = Preflight(draft, file: file)
         let lack = declaration == nil ? preflight.configuration.lackOfData : nil
         if lack == nil, declaration == nil { preflight.report() }
         let configuration = declaration?.configuration ?? preflight.configuration
