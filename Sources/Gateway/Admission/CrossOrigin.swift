@@ -23,14 +23,26 @@ extension OriginCheck {
                 "Access-Control-Allow-Methods",
                 asAnonymous ? "GET, HEAD" as String : "GET, HEAD, PUT, POST, DELETE, PATCH, OPTIONS"
             )
+            if !asAnonymous { response.headers.add("Vary", "Access-Control-Request-Headers") }
+            let asked = asAnonymous ? [] : Self.askedHeaders(request)
             response.headers.add(
-                "Access-Control-Allow-Headers",
-                """
-                Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
-                Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
-                Request-Timeout, Last-Event-ID, Aviary-Message
-                """)
+                "Access-Control-Allow-Headers", ([Self.ownHeaders] + asked).joined(separator: ", "))
             response.headers.add("Access-Control-Max-Age", "600")
         }
+    }
+
+    /// The header fields that the API reads. Any page may send them.
+    private static let ownHeaders: String = """
+        Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
+        Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
+        Request-Timeout, Last-Event-ID, Aviary-Message
+        """
+
+    /// The lists of field names in a preflight request. Browsers and libraries add fields of their
+    /// own, such as `Cache-Control` and `traceparent`.
+    private static func askedHeaders(_ request: HTTPHeaders) -> [String] {
+        request.values("Access-Control-Request-Headers")
+            .filter { !$0.isEmpty && $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F } }
+            .map { String(decoding: $0, as: UTF8.self) }
     }
 }

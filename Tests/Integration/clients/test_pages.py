@@ -74,6 +74,21 @@ def test_ten_tabs_follow_and_outlive_their_node(site):
         ensemble[1].kill()
 
 
+def test_only_an_allowed_origin_may_send_headers_of_its_own(site):
+    ensemble, tab = site
+    ensemble[1].http.put("/v1/access", **BOSS).expect(200)
+    ensemble[1].http.put("/v1/public/app", **BOSS).expect(200)
+    read = (
+        "([url, headers]) => fetch(url, { headers }).then(answer => answer.status, () => 'refused')"
+    )
+    url = f"http://127.0.0.1:{ensemble[1].seat.http}/v1/documents/app"
+    allowed, foreign = tab(), tab(host="localhost")
+    assert foreign.evaluate(read, [url, {"Request-Id": "1"}]) == 200
+    for name in ("Cache-Control", "X-Requested-With", "traceparent", "sentry-trace"):
+        assert allowed.evaluate(read, [url, {name: "no-cache", **BOSS}]) == 200
+        assert foreign.evaluate(read, [url, {name: "no-cache"}]) == "refused"
+
+
 def test_a_wrong_origin_or_token_is_an_error_and_a_502_is_none(site, tmp_path):
     ensemble, tab = site
     for page, word in ((tab(host="localhost"), "http.cors.origins"), (tab(name="nobody"), "token")):

@@ -82,6 +82,19 @@ def test_a_page_can_read_an_early_refusal(node):
     assert answer.headers["Access-Control-Allow-Origin"] == "http://app.example"
 
 
+def test_a_preflight_gets_as_many_headers_as_it_asks_for(node):
+    http = node.save("http.cors.origins=http://app.example").serve().http
+    for count in (1, 900):
+        asked = ",".join(f"x-header-{number}" for number in range(count))
+        headers = {
+            "Origin": "http://app.example",
+            "Access-Control-Request-Method": "PUT",
+            "Access-Control-Request-Headers": asked,
+        }
+        answer = http.request("OPTIONS", "/v1/znodes/a", headers=headers).expect(204)
+        assert answer.headers["Access-Control-Allow-Headers"].endswith(asked)
+
+
 @pytest.mark.parametrize("limit", [2048, None, 65536, 262144])
 def test_the_limit_for_heads_moves_both_ways(node, limit):
     node.save(f"http.head.max={limit}" if limit else "").serve()
