@@ -4634,6 +4634,21 @@ components:
               name: {type: string}
               znodes: {type: integer}
               bytes: {type: integer, format: int64}
+        mainChildren:
+          description: >-
+            Present if `limit` cuts `children`, as are the next three members. It lists as many
+            subtrees: those with the greatest share of either the bytes or the znodes, the largest first.
+          type: array
+          items:
+            type: object
+            required: [name, znodes, bytes]
+            properties:
+              name: {type: string}
+              znodes: {type: integer}
+              bytes: {type: integer, format: int64}
+        otherChildren: {type: integer, description: How many children `mainChildren` leaves out.}
+        otherZnodes: {type: integer, description: The znodes in their subtrees.}
+        otherBytes: {type: integer, format: int64, description: The size of their values.}
     TargetGroup:
       type: object
       required: [targets, labels]
@@ -4802,7 +4817,9 @@ components:
           description: How many ACLs were set.
           type: integer
         warning:
-          description: Present if a restored queue may lose its order, because of the leader's kind.
+          description: >-
+            Present if a restored queue may lose its order, because of the leader's kind, or if a
+            subtree was pruned because the snapshot lacks its path.
           type: string
         kept:
           description: How many znodes still differ. A dry run lists them.

@@ -134,10 +134,15 @@ async function search(text, place, signal) {
   ]
 }
 
-/** @param {{ path: string, znodes: number, bytes: number, hidden: number, children: any[] }} sizes */
-export const sizesView = ({ path, znodes, bytes, hidden, children }) => [
+/**
+ * @param {{ path: string, znodes: number, bytes: number, hidden: number, children: any[], mainChildren?: any[],
+ *   otherChildren?: number, otherZnodes?: number, otherBytes?: number }} sizes
+ */
+export const sizesView = ({ path, znodes, bytes, hidden, children, mainChildren = children, otherChildren = 0, otherZnodes = 0, otherBytes = 0 }) => [
   h('p', `${plural(znodes, 'znode')}, with ${size(bytes)} of values.`, hidden > 0 && ' ACLs hide more.'),
-  children.length > 0 && table(['Largest children', 'Znodes', 'Values', 'Share'], children.map(child => row(
+  mainChildren.length > 0 && table(['Largest children', 'Znodes', 'Values', 'Share'], mainChildren.map(child => row(
     child.name, pathLink(childPath(path, child.name), child.name), count(child.znodes), size(child.bytes),
     h('progress', { value: child.bytes, max: bytes || 1, 'aria-label': 'Share' })))),
+  otherChildren > 0 && h('p.muted',
+    `Not listed: ${plural(otherChildren, 'child', 'children')}, with ${plural(otherZnodes, 'znode')} and ${size(otherBytes)}.`),
 ]

@@ -20,6 +20,8 @@ struct FindCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    var canAddLocal: Bool { !local }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var (cursor, hidden): (String?, Int64) = (nil, 0)
         repeat {
@@ -51,7 +53,8 @@ struct SizeCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "du", abstract: "Show the size of a subtree, and its largest children.",
         discussion: """
-            The size is that of the values, as for a quota.
+            The size is that of the values, as for a quota. If there are too many children, the list has \
+            those with the greatest share of either the size or the znodes.
 
               aviary du /app -n 5
             """)
@@ -64,6 +67,8 @@ struct SizeCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    var canAddLocal: Bool { !local }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(
             .GET, "/v1/sizes", path.path,
@@ -72,12 +77,33 @@ struct SizeCommand: ClientCommand {
             try await client.send(request.withLongTimeout()).json()
         }
         if format.json { return output(json: total) }
-        let rows = ([total] + total[all: "children"]).map { part in
+        let listed =
+            total["mainChildren"] == nil ? total[all: "children"] : total[all: "mainChildren"]
+        let rows = ([total] + listed).map { part in
             let place = part["name"]?.string.map { path.path.appending($0.utf8) } ?? path.path
             return [sizeText(part["bytes"]?.integer ?? 0), part[cell: "znodes"], "\(place)"]
         }
         output(table: [["SIZE", "ZNODES", "PATH"]] + rows)
+        if let rest = Self.rest(of: total, besides: listed) {
+            printNotice("not listed: \(rest). -n lists up to 1000 children")
+        }
         warn(hidden: total["hidden"]?.integer ?? 0)
+    }
+
+    /// What the listed children leave out; nil if they are all.
+    private static func rest(of total: JSONValue, besides listed: [JSONValue]) -> String? {
+        if let children = total["otherChildren"]?.integer {
+            let znodes = total["otherZnodes"]?.integer ?? 0
+            return """
+                \(children) \(children == 1 ? "child" : "children"), with \(znodes) \
+                \(znodes == 1 ? "znode" : "znodes") and \(sizeText(total["otherBytes"]?.integer ?? 0))
+                """
+        }
+        // A node of version 0.7 does not say that it has cut the list.
+        let znodes = listed.reduce(total["znodes"]?.integer ?? 0) {
+            $0 &- ($1["znodes"]?.integer ?? 0)
+        }
+        return znodes > 1 ? "\(znodes - 1) of the znodes" : nil
     }
 }
 

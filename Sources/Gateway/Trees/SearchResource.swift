@@ -65,31 +65,27 @@ struct SearchResource: Sendable {
         let limit = Int(try call.query.integer("limit", in: 0...1_000) ?? 20)
         return try answerFromTraversal(call) { tree, top, json in
             var walk = SubtreeIterator(below: top, in: tree, call.credentials)
-            var total = (znodes: 1, bytes: Int(tree.stat(of: top).dataLength))
-            var children: [(znode: ZnodeID, znodes: Int, bytes: Int)] = []
-            func keepLargest() {
-                children = Array(
-                    children.sorted { ($0.bytes, $0.znodes) > ($1.bytes, $1.znodes) }.prefix(limit))
-            }
+            var ranking = ChildRanking<ZnodeID>(limit: limit)
             while let (znode, level) = walk.next() {
-                if level == 1 {
-                    if children.count > 4_096 { keepLargest() }
-                    children.append((znode, 0, 0))
-                }
-                let bytes = Int(tree.stat(of: znode).dataLength)
-                children[children.count - 1].znodes += 1
-                children[children.count - 1].bytes += bytes
-                total = (total.znodes + 1, total.bytes + bytes)
+                if level == 1 { ranking.begin(znode) }
+                ranking.countZnode(bytes: Int(tree.stat(of: znode).dataLength))
             }
-            keepLargest()
-            json.member("znodes", total.znodes)
-            json.member("bytes", total.bytes)
-            json.member("hidden", walk.hidden)
-            json.objects("children", elements: children) { json, child in
-                json.member("name", utf8: tree.name(of: child.znode))
+            func write(_ child: ChildRanking<ZnodeID>.Subtree, to json: inout JSONWriter) {
+                json.member("name", utf8: tree.name(of: child.top))
                 json.member("znodes", child.znodes)
                 json.member("bytes", child.bytes)
             }
+            json.member("znodes", ranking.znodes + 1)
+            json.member("bytes", ranking.bytes + Int(tree.stat(of: top).dataLength))
+            json.member("hidden", walk.hidden)
+            json.objects("children", elements: ranking.largest) { write($1, to: &$0) }
+            // Without a cut, both lists would be the same.
+            guard ranking.children > limit else { return }
+            let main = ranking.main
+            json.objects("mainChildren", elements: main) { write($1, to: &$0) }
+            json.member("otherChildren", ranking.children - main.count)
+            json.member("otherZnodes", main.reduce(ranking.znodes) { $0 - $1.znodes })
+            json.member("otherBytes", main.reduce(ranking.bytes) { $0 - $1.bytes })
         }
     }
 

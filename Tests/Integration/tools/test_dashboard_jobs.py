@@ -80,6 +80,15 @@ def test_keys_and_search_lead_through_the_subtree_of_the_token(node, top, enter)
     examine(page, "search")
 
 
+def test_sizes_show_the_child_with_the_most_znodes_and_what_is_left_out(node, top, enter):
+    content = {f"key{n}": "value" for n in range(25)} | {"queue": dict.fromkeys("abcdefghij", "")}
+    node.http.put("/v1/documents" + quote(f"{top}/full"), content, **BOB).expect(200)
+    page = enter(f"tree{top}/full")
+    press(page, "Size")
+    expect(page.get_by_text("Not listed: 6 children, with 6 znodes and 30 B.")).to_be_visible()
+    expect(page.get_by_role("cell", name="queue")).to_be_visible()
+
+
 def test_create_copy_and_move(node, top, enter):
     readers = [{"scheme": "ip", "id": "127.0.0.1", "perms": ["read", "admin"]}]
     node.http.put(acl(f"{top}/db/host"), readers, **BOB).expect(200)
