@@ -94,6 +94,8 @@ struct ExportCommand: ClientCommand {
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    var canAddLocal: Bool { freshness.consistency != nil }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var request = freshness.read("/v1/tree", path.path)
         request.patience = .seconds(120)
@@ -163,17 +165,25 @@ struct ImportCommand: WritingCommand {
         ).withLongTimeout()
         request.file = (descriptor, bytes, { progress.advance(by: $0) })
         let answer: JSONValue
-        do { answer = try await client.send(request).json() } catch
-            where error.kind == .usage && SourceFormat(ofFile: file) != nil
-        {
-            throw AviaryError(
-                .usage,
-                "\(error)\n`import` reads the files of `aviary export`. For a configuration file, use `aviary apply`."
-            )
+        do { answer = try await client.send(request).json() } catch {
+            throw advice(for: error).map(error.adding) ?? error
         }
         progress.end()
         defer { warn(ofUse: answer, advice: "Import only the subtrees that need it.") }
         guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }
         show(difference: answer, changesACLs: true)
+    }
+
+    private func advice(for error: AviaryError) -> String? {
+        if error.code == "node-exists", onConflict == .fail {
+            return
+                "Add --on-conflict replace to overwrite such znodes, or --on-conflict skip to keep them."
+        }
+        let isForeign = ForeignExport.allCases.contains { error.description.contains($0.advice) }
+        guard error.kind == .usage, !isForeign, SourceFormat(ofFile: file) != nil else {
+            return nil
+        }
+        return
+            "`import` reads the files of `aviary export`. For a configuration file, use `aviary apply`."
     }
 }

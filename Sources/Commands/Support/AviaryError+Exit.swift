@@ -45,6 +45,11 @@ extension AviaryError {
     /// Whether a request may succeed later without any help.
     package var mayPass: Bool { kind == .unavailable || code == "would-lose-quorum" }
 
+    /// The same failure, with one more line.
+    func adding(advice: String) -> AviaryError {
+        AviaryError(kind, code: code, "\(description)\n\(advice)", outcome: outcome)
+    }
+
     /// Prints this failure, and ends the program.
     package func exit() -> Never {
         printNotice(description)

@@ -104,9 +104,21 @@ package struct TreeChange: Sendable {
                 "An owner's import is one transaction, which cannot change an ACL. Use /v1/acl.",
                 path: plan.difference.path(of: entry))
         }
+        // Only pruning gives such an import something to do.
+        if lacksPathInSnapshot, !rules.prunes || basis.tree.find(path) == nil {
+            throw Problem(.noNode, Self.missingInSnapshot, path: path)
+        }
         try checkPlace(plan.difference, basis.credentials)
         return plan
     }
+
+    /// Whether this imports a snapshot that has no znode at `path`. An export always has its top.
+    package var lacksPathInSnapshot: Bool { moment == nil && target.find(path) == nil }
+
+    private static let missingInSnapshot: String = """
+        The snapshot has no znode at this path. A snapshot is imported at its own paths, so name the \
+        path that the znodes had when it was taken.
+        """
 
     /// Checks that the top of the subtree exists or can be created.
     ///

@@ -69,7 +69,11 @@ struct TreeBody {
                 throw Problem(.badSnapshot, "The body is not an intact snapshot: \(error).")
             }
         }
-        if magic.starts(with: [0x1F, 0x8B]) {
+        let isGzip = magic.starts(with: [0x1F, 0x8B])
+        if let export = try foreignExport(in: file, at: path, isGzip: isGzip) {
+            throw Problem(.badRequest, export.advice)
+        }
+        if isGzip {
             throw Problem(.badRequest, "The body is compressed with gzip: unpack it first.")
         }
         var body = TreeBody(top, maxBytes: maxBytes, share: share)
@@ -86,6 +90,22 @@ struct TreeBody {
             throw OwnerAccess.tooLarge
         }
         return (tree, body.topKey)
+    }
+
+    private static func foreignExport(in file: any DiskFile, at path: String, isGzip: Bool)
+        throws(Problem) -> ForeignExport?
+    {
+        let count = ForeignExport.headBytes
+        return try mappingStorageErrors { () throws(StorageError) in
+            guard isGzip else { return ForeignExport(head: try file.read(count, at: 0)) }
+            do throws(StorageError) {
+                let unpacked = SnapshotDecompressor(file, at: path, isGzip: true)
+                return ForeignExport(head: try unpacked.next(atLeast: count))
+            } catch {
+                guard case .damagedSnapshot = error else { throw error }
+                return nil
+            }
+        }
     }
 
     private static let needsTooMuchMemory = Problem(

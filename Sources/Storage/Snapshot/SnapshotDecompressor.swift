@@ -5,7 +5,7 @@ import Jute
 /// Reads a snapshot that ZooKeeper has compressed, from its start to its end.
 ///
 /// `@unchecked Sendable` is correct, because a reader waits for one piece before it asks for the next.
-final class SnapshotDecompressor: @unchecked Sendable {
+package final class SnapshotDecompressor: @unchecked Sendable {
     private let file: any DiskFile
     private let path: String
     private var position = 0
@@ -18,7 +18,7 @@ final class SnapshotDecompressor: @unchecked Sendable {
     /// Its blocks have 32 KiB.
     private static let maxBlockBytes = 16 << 20
 
-    init(_ file: any DiskFile, at path: String, isGzip: Bool) {
+    package init(_ file: any DiskFile, at path: String, isGzip: Bool) {
         self.file = file
         self.path = path
         gzip = isGzip ? .allocate(capacity: 1) : nil
@@ -40,7 +40,7 @@ final class SnapshotDecompressor: @unchecked Sendable {
     /// The next bytes. They are fewer than `count` only at the end.
     ///
     /// - Throws: `.damagedSnapshot`, `.disk`.
-    func next(atLeast count: Int) throws(StorageError) -> [UInt8] {
+    package func next(atLeast count: Int) throws(StorageError) -> [UInt8] {
         var piece: [UInt8] = []
         while piece.count < count, !hasEnded {
             if let gzip { piece += try inflateNext(gzip) } else { piece += try snappyBlock() }

@@ -1,14 +1,17 @@
 import AviaryKit
 import JSON
+import Text
 
 /// JSON as people keep it in files: with comments, and with a comma after the last item.
 enum JSONFile {
     static func read(_ text: String, isExact: Bool) throws(AviaryError) -> ParsedSource {
         let strict = try strictJSON(Array(text.utf8))
+        let export = ForeignExport(head: strict)
         if strict.first(where: { $0 > 0x20 }) == UInt8(ascii: "[") {
             throw AviaryError(
                 .usage,
-                "it is a list, and a document is an object. A dump of `consul kv export` needs --format consul; `aviary set PATH @FILE` stores any file in one znode"
+                export?.advice
+                    ?? "it is a list, and a document is an object. A dump of `consul kv export` needs --format consul; `aviary set PATH @FILE` stores any file in one znode"
             )
         }
         do {
@@ -18,6 +21,7 @@ enum JSONFile {
                     "it looks like a dump of etcdctl; --format etcd would read its keys"
                 ]
             }
+            if let export { reading.remarks.append(export.advice) }
             var names = NameChanges()
             names.check(try JSONParser.parseDocument(strict, maxMembers: 3 * Document.maxZnodes))
             reading.remarks += names.remarks
