@@ -72,7 +72,7 @@ struct DocumentCache: Sendable {
             throw AviaryError(.other, "it has no zxid")
         }
         guard json["path"] == .text(path), json["values"] == .text(values.rawValue) else {
-            throw AviaryError(.other, "it is for another path or other --values")
+            throw AviaryError(.other, "it is for another path, or has its values in another form")
         }
         let sources = (json["endpoints"]?.string ?? "").split(separator: ",").map(String.init)
         guard sources.contains(where: { endpoints.contains($0) }) else {
