@@ -10,12 +10,15 @@ protocol ClientCommand: AsyncParsableCommand, Sendable {
     var connection: ConnectionOptions { get }
     /// Whether the command needs its token for as long as a program runs, or a user watches.
     var runsLong: Bool { get }
+    /// Whether the command needs a leader as it was called, but would need none with `--local`.
+    var canAddLocal: Bool { get }
     func connect() throws(AviaryError) -> EnsembleClient
     func run(_ client: EnsembleClient) async throws(AviaryError)
 }
 
 extension ClientCommand {
     var runsLong: Bool { false }
+    var canAddLocal: Bool { false }
 
     func connect() throws(AviaryError) -> EnsembleClient { try connection.client() }
 
@@ -28,6 +31,8 @@ extension ClientCommand {
                 )
             }
             try await run(client)
+        } catch  where canAddLocal && error.kind == .unavailable && error.response?.status == 503 {
+            error.adding(advice: "With --local, a node answers from its own state.").exit()
         } catch {
             error.exit()
         }

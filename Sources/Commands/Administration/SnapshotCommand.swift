@@ -22,6 +22,8 @@ struct SnapshotCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    var canAddLocal: Bool { !local }
+
     func validate() throws {
         if file == "-" {
             throw ValidationError("A snapshot is checked after its download, so it needs a file.")

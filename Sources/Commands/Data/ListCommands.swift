@@ -54,6 +54,8 @@ struct ListCommand: ClientCommand {
         child[cell: "name"] + "\t" + oneLine(child.znodeValue ?? [])
     }
 
+    var canAddLocal: Bool { freshness.consistency != nil }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var rows = [
             ["NAME", "SIZE", "CHILDREN", "VERSION", "CHANGED", "MODE", values ? "VALUE" : ""]
@@ -108,6 +110,8 @@ struct TreeCommand: ClientCommand {
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    var canAddLocal: Bool { freshness.consistency != nil }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()

@@ -26,6 +26,8 @@ struct GetCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    var canAddLocal: Bool { freshness.consistency != nil }
+
     func validate() throws {
         if document.isWanted, raw || stat {
             throw ValidationError("--raw and --stat are for one znode.")

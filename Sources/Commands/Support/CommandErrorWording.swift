@@ -36,11 +36,6 @@ struct CommandErrorWording: ErrorWording {
             return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
         }
         if request.target == "/v1/cluster" { return "The logs of the nodes may say why." }
-        let hasLocalForm =
-            request.target.contains("consistency=linearizable")
-            && ["/v1/znodes", "/v1/children", "/v1/tree", "/v1/documents"].contains(
-                where: request.target.hasPrefix)
         return "`aviary status` says why."
-            + (hasLocalForm ? " With --local, a node answers from its own state." : "")
     }
 }

@@ -34,6 +34,7 @@ struct SocketTransport: AviaryTransport {
             && request.readingMethod == nil
             && request.target.hasPrefix("/v1/documents")
         let request = request.with(header: "Accept-Encoding", acceptsGzip ? "gzip" : nil)
+            .givingUp(before: patience)
         let pool = request.isAboutSession ? renewalPool : pool
         switch await pool.send(request, to: endpoint, tls: profile, attemptTimeout: patience) {
         case .success(let answer) where acceptsGzip:
@@ -46,5 +47,17 @@ struct SocketTransport: AviaryTransport {
         case let outcome:
             return outcome
         }
+    }
+}
+
+extension Request {
+    /// Lets a node refuse a repeatable request before its attempt is over. A node without a leader
+    /// would otherwise hold the request for longer, and so would seem to be silent. A read with GET
+    /// and a write with a key already have such a timeout.
+    fileprivate func givingUp(before attemptTimeout: Duration) -> Request {
+        guard isRepeatable, method != .GET, patience == nil, headers["Request-Timeout"] == nil
+        else { return self }
+        let timeout = max(attemptTimeout / 2, attemptTimeout - .seconds(1))
+        return with(header: "Request-Timeout", "\(Int64(timeout / .milliseconds(1)))ms")
     }
 }
