@@ -7,8 +7,10 @@ package struct DataLocation: Sendable {
     package private(set) var problems: [String] = []
     /// What may be a mistake.
     package private(set) var warnings: [String] = []
-    /// Whether there is neither a snapshot nor a log.
+    /// Whether it is certain that there is neither a snapshot nor a log.
     package private(set) var isEmpty = true
+    /// Why one of the node's own folders cannot be listed. It is the only problem then.
+    package private(set) var listingError: DiskError?
 
     private let disk: any Disk
     /// The `version-2` folders of the snapshots and of the logs.
@@ -22,6 +24,12 @@ package struct DataLocation: Sendable {
         let data = Self.withoutLastSlash(configuration.dataDirectory)
         let logs = configuration.logDirectory.map(Self.withoutLastSlash) ?? data
         folders = (data + "/" + FileNames.version, logs + "/" + FileNames.version)
+        listingError = [folders.snapshots, folders.logs].compactMap(errorOfListing).first
+        if let listingError {
+            isEmpty = false
+            problems = [listingError.description]
+            return
+        }
         isEmpty = !hasData(folders.snapshots) && !hasData(folders.logs)
         search(around: data, key: "dataDir")
         if logs != data { search(around: logs, key: "dataLogDir") }
@@ -32,12 +40,26 @@ package struct DataLocation: Sendable {
         String(path.dropLast(path.reversed().prefix { $0 == "/" }.count))
     }
 
+    /// Nil if the folder can be listed, or does not exist.
+    private func errorOfListing(_ folder: String) -> DiskError? {
+        do throws(StorageError) {
+            // A folder without the permission `x` tells its names, but hides its files.
+            if let name = try disk.names(in: folder).first {
+                _ = try disk.exists(folder + "/" + name)
+            }
+            return nil
+        } catch {
+            guard case .disk(let cause) = error else { return nil }
+            if [.notFound, .notADirectory].contains(cause.reason) { return nil }
+            return DiskError(reason: cause.reason, operation: .list, path: folder)
+        }
+    }
+
     private func names(_ folder: String) -> [String] {
         do {
             return try disk.names(in: folder)
         } catch {
-            // Most of these places do not exist. A node reports the errors of its own folders when
-            // it opens them.
+            // Most of these places do not exist. The node's own folders have passed `errorOfListing`.
             return []
         }
     }

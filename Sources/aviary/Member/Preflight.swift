@@ -26,7 +26,7 @@ struct Preflight {
     }
 
     init(_ draft: consuming ConfigurationDraft, file: String? = nil) {
-        let lack = draft.configuration.lackOfData
+        let lack = draft.configuration.unreadableData ?? draft.configuration.lackOfData
         draft.finish()
         configuration = draft.configuration
         if let lack {
@@ -56,10 +56,6 @@ struct Preflight {
     private mutating func checkData(knowsID: Bool) {
         let (directory, disk) = (NodeSettings(configuration).directory, PosixDisk())
         let folder = directory.dataDirectory + "/" + FileNames.version
-        if access(folder, F_OK) == 0, access(folder, R_OK | X_OK) != 0 {
-            return problems.append(
-                "\(folder): this user may not read it; give it to the node's user with chown -R")
-        }
         let location = DataLocation(directory, on: disk)
         problems += location.problems
         warnings += location.warnings
