@@ -7,7 +7,9 @@ import Storage
 
 /// Finds the node that the Debian package or a container runs, or the one in a folder of `aviary init --dir`.
 package struct InstalledService: LocalNodes {
-    static let folder: String = "/etc/aviary"
+    package static let folder: String = "/etc/aviary"
+    static let dataFolder: String = "/var/lib/aviary"
+    static let backupFolder: String = "/var/backups/aviary"
 
     /// Whether root works with the package's service, which does not see this process's variables.
     static var isInCharge: Bool {
@@ -50,6 +52,10 @@ package struct InstalledService: LocalNodes {
                 .unavailable, configuration.ensemble.declared.isEmpty ? lack : waiting)
         }
         guard configuration.ensemble.isManaged else {
+            // A running node has settings that this file lacks.
+            if !isRunning, let reason = configuration.reasonToStandBy {
+                throw AviaryError(.unavailable, reason)
+            }
             if folder != nil {
                 throw AviaryError(
                     .usage,

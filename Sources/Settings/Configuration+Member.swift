@@ -16,6 +16,13 @@ extension Configuration {
         }
     }
 
+    /// Whether only this machine's programs seem to be clients. They get a role without `http.anonymous`.
+    package var isPrivate: Bool {
+        // With `http.hosts`, a proxy probably forwards the requests of other machines.
+        http.address.isLoopback && http.tokensFile == nil
+            && (gateway.hosts + http.web.hosts).isEmpty
+    }
+
     /// Where other machines reach a managed member.
     package var memberURL: String {
         let host = ["0.0.0.0", "::"].contains(http.address.host) ? me?.host : nil

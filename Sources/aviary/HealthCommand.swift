@@ -31,7 +31,7 @@ struct HealthCommand: AsyncParsableCommand {
             // A supervisor restarts an unhealthy container, which would put the node further behind.
             printAndFlush("synchronized, but behind the quorum")
         } catch {
-            let lack = configuration.lackOfData
+            let lack = configuration.reasonToStandBy
             if configuration.ensemble.declared.isEmpty {
                 fail(
                     SetUpError(

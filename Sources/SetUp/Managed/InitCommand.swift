@@ -56,6 +56,7 @@ package struct InitCommand: AsyncParsableCommand {
                 .compactMap(\.self)
             let present = try await ExistingNode(dir: dir, flags: flags).resumed(by: .initialize)
             if present.isComplete { return try await handleRepeatedInit(present, with: given) }
+            if try await present.regainSettings(at: address, with: given) { return }
             let data = try present.data()
             try check(present, data)
             let own = Server(

@@ -75,9 +75,9 @@ package struct NodeHome {
     var file: String { folder + "/aviary.cfg" }
     /// A copy of the CA certificate that every user can read.
     var publicCertificate: String { folder + "/ca.pem" }
-    var backupFolder: String { isService ? "/var/backups/aviary" : folder + "/backups" }
+    var backupFolder: String { isService ? InstalledService.backupFolder : folder + "/backups" }
     var dataFolder: String {
-        if isService { return "/var/lib/aviary" }
+        if isService { return InstalledService.dataFolder }
         return isVolume ? folder : folder + "/data"
     }
     private var hasSystemd: Bool { isService && Systemd.isRunning }

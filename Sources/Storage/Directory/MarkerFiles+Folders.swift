@@ -60,7 +60,7 @@ extension MarkerFiles {
 
     /// The separate folder that the logs had at the last start. Nil if the logs had no separate
     /// folder, or if they still have one.
-    func missingLogFolder() throws(StorageError) -> String? {
+    package func missingLogFolder() throws(StorageError) -> String? {
         guard !folders.areSeparate else { return nil }
         return try logFolder.bytes()
             .map { ChecksummedText($0)?["folder"] ?? "another folder" }

@@ -25,7 +25,7 @@ struct MemberLifecycle: Equatable {
         /// The member asks to be stopped: for a rebuild, because a full disk has space again, or
         /// because the ensemble no longer wants it.
         case restart
-        /// A managed node lacks the files that make it a member.
+        /// A managed node lacks the files or the settings that make it a member.
         case foundNoData(reason: String)
         case resolved
         case bootstrapped

@@ -26,7 +26,7 @@ struct Preflight {
     }
 
     init(_ draft: consuming ConfigurationDraft, file: String? = nil) {
-        let lack = draft.configuration.unreadableData ?? draft.configuration.lackOfData
+        let lack = draft.configuration.unreadableData ?? draft.configuration.reasonToStandBy
         draft.finish()
         configuration = draft.configuration
         if let lack {

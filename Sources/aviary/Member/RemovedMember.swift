@@ -11,6 +11,7 @@ import Zab
 enum RemovedMember {
     /// Returns when nothing is left to tell, or when the task is cancelled.
     static func announceRemoval(_ configuration: Configuration, logger: Logger) async {
+        guard configuration.ensemble.isManaged else { return }
         do {
             let files = MemberFiles(in: configuration.dataDirectory)
             guard try files.removalReason() == .removed, try SetUpJournal(files).pending() == nil

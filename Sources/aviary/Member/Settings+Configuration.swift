@@ -191,8 +191,7 @@ extension GatewayOptions {
         unreadEventBytes = MemoryPlan.httpBudgets(of: http.memoryBytes).events
         renderingBytes = MemoryPlan.httpBudgets(of: http.memoryBytes).renderings
         hosts += http.web.hosts
-        // With `http.hosts`, a proxy probably forwards the requests of other machines.
-        let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
+        let isPrivate = configuration.isPrivate
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
         access.trustsLocalClients =
             isPrivate && http.anonymous == nil && http.token == nil && http.clientAuthorities == nil
