@@ -1,18 +1,19 @@
 import ArgumentParser
 import AviaryKit
 import Commands
+import Foundation
 import SetUp
 import Settings
 import TLS
 
-/// The health check of a container.
+/// The health check of a container or a service.
 struct HealthCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "health",
-        abstract: "Check that this container's node is ready, or say why not.",
+        abstract: "Check that this machine's node is ready, or say why not.",
         discussion: """
-            It finds the node with the same settings as `aviary serve`, and needs no token. The exit status is 0 \
-            if the node is synchronized with a leader, and otherwise 1. It ignores your login; `aviary status` checks an ensemble.
+            It finds the node with the same settings as `aviary serve`; without any, it checks the Debian package's node. \
+            It needs no token. The exit status is 0 if the node is synchronized with a leader, and otherwise 1. It ignores your login; `aviary status` checks an ensemble.
 
               aviary health
               aviary health --config /etc/aviary/aviary.cfg
@@ -21,7 +22,7 @@ struct HealthCommand: AsyncParsableCommand {
     @Option(help: "The configuration, as for `aviary serve`.") var config: String?
 
     func run() async {
-        let configuration = Preflight.draft(file: config, arguments: []).configuration
+        let configuration = findNode()
         do {
             // The certificate need not be valid for a local address, and the request has no secret.
             let call = SingleRequest(tls: try Self.tlsContext(configuration), checksServer: false)
@@ -41,6 +42,17 @@ struct HealthCommand: AsyncParsableCommand {
                 "\nIf other members have lost their data, `aviary restore --dry-run` shows what to do."
             fail(SetUpError("\(error)" + (lack == nil ? hint : "")))
         }
+    }
+
+    /// The stated settings, or else those of the package's node.
+    private func findNode() -> Configuration {
+        let stated = Preflight.draft(file: config, arguments: []).configuration
+        let file: String = InstalledService.folder + "/aviary.cfg"
+        // The file's relative paths start at its folder.
+        guard config == nil, stated.texts.keys.allSatisfy({ $0.hasPrefix("log.") }),
+            access(file, R_OK) == 0, chdir(InstalledService.folder) == 0
+        else { return stated }
+        return Preflight.draft(file: file, arguments: []).configuration
     }
 
     /// A node that demands a certificate gets its own.
