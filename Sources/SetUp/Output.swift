@@ -1,4 +1,5 @@
 import Glibc
+package import Logging
 import Text
 
 /// Writes one line to standard output or standard error.
@@ -6,10 +7,15 @@ import Text
 /// If the system does not accept the line soon, the line is lost. So the node continues if its
 /// output goes to a full disk, or if no process reads its output. `FileHandle.write` would end the
 /// process in these cases.
-package func writeLine(_ line: String, to descriptor: Int32) {
+///
+/// `level` is for systemd's journal. Without it, a line on standard error counts as an error, unless it
+/// calls itself a warning.
+package func writeLine(_ line: String, to descriptor: Int32, level: Logger.Level? = nil) {
     var ready = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     guard poll(&ready, 1, maxWait) > 0 else { return }
-    let bytes = Array((line.printable + "\n").utf8)
+    let complaint: Logger.Level = line.hasPrefix("aviary: warning: ") ? .warning : .error
+    let level: Logger.Level = level ?? (descriptor == STDERR_FILENO ? complaint : .info)
+    let bytes = Array((Journal.marked(line.printable, as: level, for: descriptor) + "\n").utf8)
     write(descriptor, bytes, bytes.count)
 }
 

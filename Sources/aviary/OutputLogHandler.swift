@@ -41,7 +41,8 @@ struct OutputLogHandler: LogHandler {
             let level = "\(event.level)".padding(toLength: 8, withPad: " ", startingAt: 0)
             let time = TimeText.local(Node.wallClock, "%H:%M:%S", withMilliseconds: true)
             let text = details.map { " \($0.key)=\($0.value)" }.joined()
-            return writeLine("\(time) \(level) \(event.message)\(text)", to: STDOUT_FILENO)
+            return writeLine(
+                "\(time) \(level) \(event.message)\(text)", to: STDOUT_FILENO, level: event.level)
         }
         let line = JSONWriter.object { json in
             json.member("time", TimeText.universal(Node.wallClock))
@@ -56,6 +57,8 @@ struct OutputLogHandler: LogHandler {
                 }
             }
         }
-        writeLine(String(decoding: line.prefix { $0 != 0x0A }, as: UTF8.self), to: STDOUT_FILENO)
+        writeLine(
+            String(decoding: line.prefix { $0 != 0x0A }, as: UTF8.self), to: STDOUT_FILENO,
+            level: event.level)
     }
 }
