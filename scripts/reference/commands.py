@@ -73,7 +73,7 @@ class Command:
 def page(executable: Path) -> str:
     root = Command.read(executable)
     connection = Command.read(executable, "get").sections["CONNECTION"]
-    statuses = re.findall(r"^ +(\d+) +(.*)", root.sections["EXIT STATUS"], re.MULTILINE)
+    statuses = re.findall(r"^ +(\d+(?:\+N)?) +(.*)", root.sections["EXIT STATUS"], re.MULTILINE)
     groups = {name.split()[0].capitalize(): group for name, group in root.groups().items()}
     parts = [
         _INTRODUCTION,

@@ -35,6 +35,7 @@ extension AviaryError {
           76  the lock was lost
           77  missing or wrong credentials
           127 the command cannot be started
+          128+N the signal N has ended the command, such as 143 for SIGTERM
         """
 
     /// As in a shell.
