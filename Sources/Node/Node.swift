@@ -279,6 +279,8 @@ package final class Node: NodeInterface {
         }
     }
 
+    package func purgeOldFiles() { shared.post { $0.purgeOldFiles() } }
+
     /// See `Core.reclaim`. A node that is stopping may never call `complete`.
     package func reclaim(
         freeBytes: Int, among kinds: Set<PurgePlanner.Kind>,

@@ -79,6 +79,15 @@ extension Core {
         replica?.requestSnapshot()
     }
 
+    /// Removes old logs, snapshots and history, as after a snapshot.
+    package func purgeOldFiles() {
+        guard participation.isActive else { return }
+        let awaited: Zxid? = replica?.peer.oldestAwaited
+        storage.snapshots.lane.run { [snapshots = storage.snapshots] in
+            snapshots.purge(awaited: awaited)
+        }
+    }
+
     package func distrust(_ reason: String) {
         guard participation.isActive else { return }
         logger.critical("\(reason)")

@@ -23,7 +23,7 @@ package final class BackupSchedule: Sendable {
         /// The paths of kept backups with transactions that the ensemble has lost.
         package var ahead: [String] = []
         /// The zxid of the last backup that this process has made.
-        fileprivate var newest: Zxid = Zxid(rawValue: .max)
+        package fileprivate(set) var newest: Zxid = Zxid(rawValue: .max)
         /// The last measurement; nil if the backups have a disk of their own.
         fileprivate var backupSpace: BackupSpace?
         /// The epoch in which the backups were last compared with the ensemble's history.

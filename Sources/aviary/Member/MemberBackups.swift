@@ -16,6 +16,7 @@ import ZnodeTree
 struct MemberBackups: Sendable {
     let schedule: BackupSchedule
     private let node: Node
+    private let snapshots: SnapshotCatalog
     private let isManaged: Bool
     private let keep: Int
     /// A number that the operator has chosen is kept, even if the disk fills.
@@ -28,6 +29,7 @@ struct MemberBackups: Sendable {
     ) {
         guard let directory = configuration.backup.directory else { return nil }
         self.node = node
+        self.snapshots = snapshots
         isManaged = configuration.ensemble.isManaged
         keep = configuration.backup.keep
         mayGiveWay = configuration.texts["backup.keep"] == nil
@@ -65,7 +67,22 @@ struct MemberBackups: Sendable {
         while isManaged, !node.served.read({ $0.hasAccessList }) {
             guard await SharedTimer.sleep(for: .milliseconds(200)) else { return }
         }
-        await schedule.run { try await node.takeSnapshot() }
+        await schedule.run { try await currentSnapshot() }
+    }
+
+    /// The snapshot of the last backup if nothing has changed since, and otherwise a new one.
+    private func currentSnapshot() async throws -> Zxid {
+        let last = schedule.status
+        let zxid: Zxid = node.served.read { $0.lastApplied }
+        // A damaged snapshot may be the cause of a failure.
+        if node.status.isSynchronized, !last.isFailing, last.newest == zxid,
+            try snapshots.open(zxid) != nil
+        {
+            // Old files expire on an idle node too.
+            node.purgeOldFiles()
+            return zxid
+        }
+        return try await node.takeSnapshot()
     }
 
     private func maintainFolderPeriodically() async {
