@@ -176,6 +176,42 @@ def test_install_upgrade_remove_and_purge(machine):
     assert service(machine, "ActiveState") == "inactive"
 
 
+def test_a_node_starts_while_an_allowed_folder_is_missing(machine):
+    machine.run(INSTALL)
+    (folders,) = blocks(PAGE, "Other folders", "sh")
+    machine.run(f"""
+        sudo() {{ "$@"; }}
+        printf 'backup.directory=/srv/aviary-backups\\nbackup.interval=1s\\n' >>/etc/aviary/aviary.cfg
+        {folders.text}
+        rm -r /srv/aviary-backups
+        systemctl restart aviary
+    """)
+    wait_ready(machine)
+    problems = "journalctl -q -u aviary -p warning -o cat"
+    eventually(lambda: "aviary-backups failed" in machine.run(problems), "only the backup fails")
+    assert all(json.loads(line)["level"] != "info" for line in machine.run(problems).splitlines())
+
+
+def test_a_purge_does_not_open_secured_data(machine):
+    machine.run(f"""
+        ip address add 10.7.0.1/32 dev lo
+        {INSTALL}
+        aviary init --address 10.7.0.1
+        aviary set /kept one
+    """)
+    assert machine.run("aviary health") == "ready"
+    machine.run(f"apt-get purge -y -qq aviary; {INSTALL}")
+    assert machine.run("ss -Hltn") == ""
+    # With any role for anonymous clients, the lack of TLS between members is the obstacle.
+    check = "aviary config check /etc/aviary/aviary.cfg --http-anonymous none"
+    assert "`cluster.managed=true`" in machine.run(f"! {check} 2>&1")
+    lines = re.findall(r"`(\S+=\S+)`", machine.run("! aviary health 2>&1"))
+    assert "backup.directory=/var/backups/aviary" in lines
+    with machine.path("/etc/aviary/aviary.cfg").open("a") as file:
+        file.writelines(f"{line}\n" for line in lines)
+    assert machine.run("systemctl restart aviary; aviary get /kept") == "one"
+
+
 def test_the_hardening_leaves_the_node_what_it_needs(machine):
     machine.run(INSTALL)
     unit = "/lib/systemd/system/aviary.service"
