@@ -1,4 +1,4 @@
-"""A member keeps its data, and gets the default configuration, as after `apt purge` and `apt install`."""
+"""A member keeps its data, and gets the default configuration, as after a purge of the package."""
 
 import re
 
