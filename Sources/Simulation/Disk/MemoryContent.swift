@@ -75,6 +75,8 @@ struct MemoryContent: Sendable {
     mutating func crash(using generator: inout some RandomNumberGenerator) {
         // Sorted, because the order of a set differs from run to run.
         for number in unsynced.sorted() {
+            // Zeros over a hole read the same, whether they arrive or not.
+            if pages[number] == MemoryContent.zeros, durablePages[number] == nil { continue }
             switch Int.random(in: 0..<3, using: &generator) {
             case 0:
                 break

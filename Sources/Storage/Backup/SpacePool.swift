@@ -43,6 +43,23 @@ package enum SpacePool: Equatable, Sendable {
             : .fileSystem(type: String(last[0]), device: String(fields[2]))
     }
 
+    /// Whether a write to a folder's file reuses its blocks. The folder need not exist yet.
+    package static func overwritesInPlace(in folder: String) -> Bool {
+        var path = folder
+        while access(path, F_OK) != 0, let slash = path.lastIndex(of: "/") {
+            path = slash == path.startIndex ? "/" : String(path[..<slash])
+        }
+        return (SpacePool(of: path) ?? SpacePool(of: "."))?.overwritesInPlace ?? true
+    }
+
+    var overwritesInPlace: Bool {
+        switch self {
+        case .fileSystem(let type, _): !["bcachefs", "btrfs", "f2fs", "nilfs2"].contains(type)
+        case .zfs: false
+        case .unlisted: true
+        }
+    }
+
     /// Makes the free space of a folder in this pool include the files that were just removed.
     /// btrfs counts them only after its next commit, which can take 30 s. ZFS has no call for that,
     /// but commits every 5 s (`zfs_txg_timeout`).

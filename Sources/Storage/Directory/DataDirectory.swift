@@ -14,6 +14,8 @@ package final class DataDirectory: Sendable {
         /// The setting `preAllocSize`, but in bytes: by how much a log file is extended when it is
         /// full.
         package var preallocationBytes = 64 << 20
+        /// False if the file system of the logs copies on write. Zeros ahead of the log gain nothing there.
+        package var overwritesInPlace: Bool = true
         /// How much space to reserve on each disk for the time when the disk is full; 0 for no
         /// reserve.
         package var reserveBytes = 0

@@ -43,6 +43,8 @@ package struct TransactionLog: ~Copyable, Sendable {
         var position: Int
         /// The size of the file with preallocated space.
         var size: Int
+        /// Up to here, the file has records or written zeros.
+        var writtenEnd: Int = 0
         var chain: UInt32
         /// The zxid in the name of a new file. It is set to nil as soon as this name is durable.
         var newName: Zxid?
@@ -214,9 +216,28 @@ package struct TransactionLog: ~Copyable, Sendable {
             try file.handle.resize(to: size)
             file.size = size
         }
-        try file.handle.write(batch, at: file.position)
+        let zeros = end > file.writtenEnd ? zerosAhead(of: end, size: file.size) : 0
+        batch.append(contentsOf: repeatElement(0, count: zeros))
+        do {
+            try file.handle.write(batch, at: file.position)
+        } catch  where zeros > 0 && error.isLackOfSpace {
+            try file.handle.write(Array(batch.dropLast(zeros)), at: file.position)
+        }
         file.position = end
+        if end > file.writtenEnd { file.writtenEnd = end + zeros }
         file.size = max(file.size, end)
+    }
+
+    /// How many zeros follow a batch that leaves the written part of the file. A sync that needs a new
+    /// block also commits the file system's journal, and so flushes the device twice.
+    private func zerosAhead(of end: Int, size: Int) -> Int {
+        let configuration = owner.configuration
+        let step = min(configuration.preallocationBytes / 32, 256 << 10)
+        guard step > 0, configuration.overwritesInPlace else { return 0 }
+        // If the free space is unknown, the write itself reports what is wrong.
+        let free = (try? disk.freeBytes(in: directory)) ?? 0
+        guard free >= configuration.preallocationBytes + batch.count else { return 0 }
+        return max(0, min((end / step + 1) * step, size) - end)
     }
 
     private mutating func writeWatermark() throws(StorageError) {

@@ -35,6 +35,8 @@ extension NodeSettings {
         own = configuration.savedLine
         allowsChanges = configuration.ensemble.allowsChanges
         directory.preallocationBytes = configuration.log.preallocationBytes
+        directory.overwritesInPlace = SpacePool.overwritesInPlace(
+            in: configuration.dataLogDirectory)
         directory.reserveBytes = configuration.log.reserveBytes
         directory.mayLackSnapshot = configuration.log.mayLackSnapshot
         mayStandAlone = configuration.ensemble.mayStandAlone
