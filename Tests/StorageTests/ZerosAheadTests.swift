@@ -9,43 +9,53 @@ import Testing
     /// The log then writes zeros up to each multiple of 2 KiB.
     private static let preallocation = 64 << 10
 
-    /// How much space each of 100 batches takes in the log file.
-    private func growth(of member: Member, free: Int) throws -> [Int] {
+    /// Appends 100 batches. Returns the offsets at which zeros that followed a batch have ended.
+    private func endsOfZeros(of member: Member, free: Int) throws -> [Int] {
+        member.disk.freeBytes = free
         var log = try member.recover().log()
         try log.append(records(1, 1...1))
-        member.disk.freeBytes = free
-        return try (UInt32(2)...101).map { counter in
-            let before = try #require(member.disk.freeBytes)
+        return try (UInt32(2)...101).compactMap { counter in
+            let start = log.bytesSinceRoll
+            member.disk.freeBytes = free
             try log.append(records(1, counter...counter))
-            return before - (try #require(member.disk.freeBytes))
-        }.filter { $0 > 0 }
+            // The simulated disk charges each byte that is written.
+            let end = start + free - (try #require(member.disk.freeBytes))
+            return end > log.bytesSinceRoll ? end : nil
+        }
     }
 
-    @Test(arguments: [
-        (free: 1 << 20, isInPlace: true, step: 2 << 10), (1 << 20, false, 512),
-        (32 << 10, true, 512),
-    ])
-    func `the log takes new space in steps, unless that is useless or space is low`(
-        free: Int, isInPlace: Bool, step: Int
+    @Test func `zeros reach to the next step, once for each step`() throws {
+        let member = Member(preallocationBytes: Self.preallocation)
+        let ends = try endsOfZeros(of: member, free: 1 << 20)
+        #expect(ends.count >= 2)
+        #expect(ends == ends.indices.map { ($0 + 2) * (2 << 10) })
+    }
+
+    @Test(arguments: [(free: 1 << 20, isInPlace: false), (32 << 10, true)])
+    func `no zeros are written if they are useless, or if space is low`(
+        free: Int, isInPlace: Bool
     ) throws {
         var member = Member(preallocationBytes: Self.preallocation)
         member.configuration.overwritesInPlace = isInPlace
-        #expect(Set(try growth(of: member, free: free)) == [step])
+        #expect(try endsOfZeros(of: member, free: free).isEmpty)
     }
 
-    @Test func `a write that fits succeeds if the disk fills before its zeros`() throws {
+    @Test func `a write that fits succeeds if there is no space for its zeros`() throws {
         let member = Member(preallocationBytes: Self.preallocation)
         var log = try member.recover().log()
         try log.append(records(1, 1...1))
-        member.disk.freeBytes = 1 << 20
         let disk = member.disk
-        disk.beforeWrite.withLock { $0 = { disk.freeBytes = 512 } }
-        try log.append(records(1, 2...30))
+        // What is free at each write: the first has the zeros, and the second only the records.
+        let spaces = Mutex([512, 1 << 20])
+        disk.beforeWrite.withLock { hook in
+            hook = { disk.freeBytes = spaces.withLock { $0.removeFirst() } }
+        }
+        try log.append(records(1, 2...60))
         disk.beforeWrite.withLock { $0 = nil }
-        disk.freeBytes = nil
+        #expect(spaces.withLock { $0.isEmpty })
         try log.sync()
         disk.restart()
-        #expect(try member.recover().zxids == zxids(1, 1...30))
+        #expect(try member.recover().zxids == zxids(1, 1...60))
     }
 
     @Test(arguments: UInt64(1)...40)
