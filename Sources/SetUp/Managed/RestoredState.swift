@@ -45,6 +45,11 @@ struct RestoredState {
             } : nil
         restoration = try withFileProgress("reading") { disk throws(StorageError) in
             let source = try DataSource(backup ?? path, logDirectory: logs ?? ownLogs, on: disk)
+            if logs != nil, !source.isDirectory {
+                throw .refused(
+                    "\(source.path) is a snapshot, which is restored without logs. With --data-log-dir, name the data directory, which has version-2"
+                )
+            }
             return try Restoration(to: nil, from: source, mayBeInUse: mayBeInUse)
         }
         access = AccessList(in: restoration.tree)

@@ -59,6 +59,8 @@ package struct DataSource: Sendable {
         kind = .directory(directory)
     }
 
+    package var isDirectory: Bool { if case .directory = kind { true } else { false } }
+
     /// Whether an Aviary process has the directory open now.
     package func isInUse() throws(StorageError) -> Bool {
         guard case .directory(let directory) = kind else { return false }
