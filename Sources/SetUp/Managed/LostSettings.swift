@@ -63,6 +63,7 @@ struct LostSettings {
             let own = try Server(id: 1, parsing: saved.own)
             if !own.quorumAddress.isLoopback,
                 ContainerVolume() != nil || PortCheck.resolvesToLoopback(own.host)
+                    || PortCheck.isForeign(own.host)
             {
                 values["http.address"] = "0.0.0.0"
                 values["quorumListenOnAllIPs"] = "true"
