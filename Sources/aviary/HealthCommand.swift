@@ -22,7 +22,9 @@ struct HealthCommand: AsyncParsableCommand {
     @Option(help: "The configuration, as for `aviary serve`.") var config: String?
 
     func run() async {
-        let configuration = findNode()
+        let file = findFile()
+        var draft = Preflight.draft(file: file, arguments: [])
+        let configuration = draft.configuration
         do {
             // The certificate need not be valid for a local address, and the request has no secret.
             let call = SingleRequest(tls: try Self.tlsContext(configuration), checksServer: false)
@@ -32,7 +34,9 @@ struct HealthCommand: AsyncParsableCommand {
             // A supervisor restarts an unhealthy container, which would put the node further behind.
             printAndFlush("synchronized, but behind the quorum")
         } catch {
-            let lack = configuration.reasonToStandBy
+            draft.finish()
+            let lack =
+                configuration.reasonToStandBy ?? draft.configuration.lackOfAddress(file: file)
             if configuration.ensemble.declared.isEmpty {
                 fail(
                     SetUpError(
@@ -44,15 +48,15 @@ struct HealthCommand: AsyncParsableCommand {
         }
     }
 
-    /// The stated settings, or else those of the package's node.
-    private func findNode() -> Configuration {
+    /// The stated file. Without any stated setting, it is that of the package's node.
+    private func findFile() -> String? {
         let stated = Preflight.draft(file: config, arguments: []).configuration
         let file: String = InstalledService.folder + "/aviary.cfg"
         // The file's relative paths start at its folder.
         guard config == nil, stated.texts.keys.allSatisfy({ $0.hasPrefix("log.") }),
             access(file, R_OK) == 0, chdir(InstalledService.folder) == 0
-        else { return stated }
-        return Preflight.draft(file: file, arguments: []).configuration
+        else { return config }
+        return file
     }
 
     /// A node that demands a certificate gets its own.

@@ -110,7 +110,8 @@ package struct InitCommand: AsyncParsableCommand {
                 """
                 this node is set up already, with another address or other settings. Change settings in \(present.home.file). \
                 The only member of an ensemble gets a new address with `\(present.home.commandLine("restore --address NEW"))`, \
-                and one of several with `\(present.home.commandLine("join INVITATION --address NEW --replace \(present.own?.id ?? 1)"))`
+                and one of several with `\(present.home.commandLine("join INVITATION --address NEW --replace \(present.own?.id ?? 1)"))`\
+                \(present.own.map { ". " + MemberPlace.warningToClones(of: $0) } ?? "")
                 """)
         }
         printAndFlush("This node is set up already, as member \(own.id). Nothing was changed.")

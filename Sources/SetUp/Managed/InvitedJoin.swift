@@ -159,7 +159,7 @@ package struct InvitedJoin {
             {
                 throw SetUpError(
                     try present.adviceOnCopy()
-                        ?? "this node is member \(own.id) of that ensemble. To give it a new address, add --replace \(own.id)"
+                        ?? "this node is member \(own.id) of that ensemble. To give it a new address, add --replace \(own.id). \(MemberPlace.warningToClones(of: own))"
                 )
             }
             if present.isComplete, let name = grant.ensembles.first,

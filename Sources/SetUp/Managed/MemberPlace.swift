@@ -47,9 +47,17 @@ enum MemberPlace: Equatable {
         return """
             this machine no longer has the address \(own.host) of member \(own.id). If only a name's entry in the DNS is \
             wrong, correct it. Otherwise, with the new address as ADDRESS: \
-            \(isAlone ? "run \(restore)" : "if the other members have a leader, run \(join). If not, stop them all, run \(restore) on one, and let the others join it"). \
-            See "The addresses have changed" in docs/operations/recovery.md
+            \(isAlone ? "run \(restore)" : "if the other members have a leader, run \(join). If not, stop them all, run \(restore) on the one with the highest zxid, and let the others join it"). \
+            See "The addresses have changed" in docs/operations/recovery.md. \(warningToClones(of: own))
             """
+    }
+
+    /// A clone is not recognized while its original is off, or if the member's name leads to loopback.
+    static func warningToClones(of own: Server) -> String {
+        """
+        If this machine is a clone, do not use --replace, which removes member \(own.id); \
+        see "A machine was cloned" in docs/operations/recovery.md
+        """
     }
 }
 
@@ -57,8 +65,11 @@ extension ExistingNode {
     /// Nil unless the data are a copy of a member that runs elsewhere.
     func adviceOnCopy() throws -> String? {
         guard isComplete, let own else { return nil }
+        // Behind NAT, a foreign address leads to this machine.
+        let hasAddress =
+            configuration.ensemble.listensOnAllAddresses || !PortCheck.isForeign(own.host)
         let place = MemberPlace(
-            hasAddress: !PortCheck.isForeign(own.host), runsHere: try home.isRunning(in: directory),
+            hasAddress: hasAddress, runsHere: try home.isRunning(in: directory),
             answers: PortCheck.acceptsConnections(at: own.electionAddress))
         guard place == .copy else { return nil }
         return MemberPlace.adviceOnCopy(of: own, configuration, command: home.commandLine)

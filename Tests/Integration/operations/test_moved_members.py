@@ -65,6 +65,14 @@ def test_a_clone_becomes_a_further_member(ensemble, command):
     assert clone.cluster()["members"][original.number - 1]["up"]
 
 
+def test_a_clone_of_a_stopped_member_is_warned_of_replace(ensemble):
+    original = ensemble.members[1]
+    clone = clone_of(original, ensemble)
+    original.process.terminate()
+    refused = clone.attempt("join", ensemble.members[0].invitation(), *clone.place)
+    assert refused.returncode == 1 and "is a clone, do not use --replace" in refused.stderr
+
+
 class Site:
     """Members with IP addresses, in a network namespace of their own."""
 
@@ -122,6 +130,8 @@ class Site:
         assert (started.returncode, checked.returncode) == (1, 1) and checked.stderr == started.stderr
         assert f"no longer has the address 10.1.0.{number}" in started.stderr
         assert "no longer has the address" in self.attempt(number, "status").stderr
+        health = aviary.run("health", "--config", file, wrapper=self.wrapper)
+        assert "no longer has the address" in health.stderr
         return started.stderr
 
     def close(self):
@@ -187,5 +197,8 @@ def test_a_restore_takes_the_logs_from_their_own_folder(request, make_ensemble, 
         node = ensemble.members[0]
         restore = ("restore", old.data, *node.place, "--new-ca", "--yes")
         (option,) = re.findall(r"with (--[a-z-]+)", node.attempt(*restore).stderr)
+        snapshot = next((old.data / "version-2").glob("snapshot.*"))
+        refused = node.attempt("restore", snapshot, *restore[2:], option, logs)
+        assert refused.returncode == 1 and "restored without logs" in refused.stderr
         node.run(*restore, option, logs)
         assert node.start().get(znode("/kept", raw=True)).text == "yes"
