@@ -47,7 +47,7 @@ enum MemberPlace: Equatable {
         return """
             this machine no longer has the address \(own.host) of member \(own.id). If only a name's entry in the DNS is \
             wrong, correct it. Otherwise, with the new address as ADDRESS: \
-            \(isAlone ? "run \(restore)" : "if the other members have a leader, run \(join). If not, stop them all, run \(restore) on the one with the highest zxid, and let the others join it"). \
+            \(isAlone ? "run \(restore)" : "if the other members have a leader, run \(join). If not, stop them all, run \(restore) on the one with the highest zxid (restore --dry-run shows it), and let the others join it"). \
             See "The addresses have changed" in docs/operations/recovery.md. \(warningToClones(of: own))
             """
     }
