@@ -11,6 +11,8 @@ package final class MemoryDisk: Disk {
     private let interruption = Mutex<(@Sendable () -> Void)?>(nil)
     /// Called before each write to a file, so that a test can do something in the meantime.
     package let beforeWrite = Mutex<(@Sendable () -> Void)?>(nil)
+    /// Called with the path before each sync of a file.
+    package let beforeSync: Mutex<(@Sendable (String) -> Void)?> = Mutex(nil)
 
     package init() {}
 
@@ -225,6 +227,7 @@ private final class MemoryFile: DiskFile {
     }
 
     func sync() throws(StorageError) {
+        disk.beforeSync.withLock { $0 }?(path)
         do throws(StorageError) {
             try change(.sync) { volume throws(StorageError) in
                 try volume.sync(inode: inode, path: path)

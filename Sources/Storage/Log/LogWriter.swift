@@ -56,6 +56,11 @@ package final class LogWriter: Sendable {
         var beganAt: ContinuousClock.Instant?
         var lastSlowAt: ContinuousClock.Instant?
         var syncTimes: Histogram = Histogram()
+
+        mutating func noteSlowSync() {
+            lastSlowAt = .now
+            counters.slowSyncs += 1
+        }
     }
 
     private let mailbox = Mutex(Mailbox())
@@ -65,7 +70,8 @@ package final class LogWriter: Sendable {
     /// Whether the last sync took no longer than `quickSync`.
     private let wasSyncQuick = Atomic(false)
     private let committed = Atomic(Int64.min)
-    private let parker = ThreadParker()
+    private let parker: ThreadParker
+    private let syncer: SidecarSyncer
     private let thread = Mutex<PosixThread?>(nil)
     private let slowSync: Duration
     private let writing = Mutex(Writing())
@@ -76,8 +82,6 @@ package final class LogWriter: Sendable {
     private static let batchBytes = 4 << 20
     /// The sidecar is synced when the log has been idle for this time.
     private static let idleMilliseconds = 20
-    /// If the log is never idle, the sidecar is synced after this many batches.
-    private static let batchesBetweenFlushes = 16
     /// `writeInline` writes only if the last sync took no longer than this.
     private static let quickSync = Duration.milliseconds(1)
 
@@ -92,6 +96,8 @@ package final class LogWriter: Sendable {
         self.log = Mutex(log)
         self.slowSync = slowSync
         self.onCompletion = onCompletion
+        parker = ThreadParker()
+        syncer = SidecarSyncer(onEnd: parker.unpark)
         let started = PosixThread { [self] in run() }
         thread.withLock { $0 = started }
     }
@@ -127,7 +133,8 @@ package final class LogWriter: Sendable {
     ///   `onCompletion` was called. False if nothing was written. In this case, the caller must
     ///   queue the records with `append`.
     package func writeInline(_ records: [Proposal], generation: Generation) -> Bool {
-        guard wasSyncQuick.load(ordering: .relaxed), isIdle else { return false }
+        // Only the log thread counts its batches, so it writes them while the sidecar is being synced.
+        guard wasSyncQuick.load(ordering: .relaxed), isIdle, !syncer.isBusy else { return false }
         let written = log.withLockIfAvailable { log in
             let wasFlushed = log.watermarkIsFlushed
             return (write(records, to: &log), wasFlushed)
@@ -196,7 +203,9 @@ package final class LogWriter: Sendable {
     package func wasSlow(within period: Duration) -> Bool {
         let times = writing.withLock { $0 }
         let now = ContinuousClock.now
-        if let beganAt = times.beganAt, now - beganAt > slowSync { return true }
+        for case let beganAt? in [times.beganAt, syncer.beganAt] where now - beganAt > slowSync {
+            return true
+        }
         return times.lastSlowAt.map { now - $0 < period } ?? false
     }
 
@@ -219,34 +228,40 @@ package final class LogWriter: Sendable {
 
     private func run() {
         var jobs: [Job] = []
-        var unflushedBatches = 0
+        var lag = SidecarLag()
+        defer { syncer.stop() }
         while true {
+            endSidecarSync(&lag, waits: false)
             let (isStopping, isFailed) = mailbox.withLock { mailbox in
                 jobs.removeAll(keepingCapacity: true)
                 swap(&jobs, &mailbox.jobs)
                 mailbox.isWaiting = jobs.isEmpty
                 return (mailbox.isStopping, mailbox.failure != nil)
             }
-            if jobs.isEmpty {
-                if isFailed { return }
-                if isStopping { return flushWatermark() }
-                let isFlushed = log.withLock { log in
-                    recordCommitted(&log)
-                    return log.watermarkIsFlushed
+            for job in jobs {
+                while lag.blocksLog {
+                    if !lag.isSyncing { beginSidecarSync(&lag) }
+                    endSidecarSync(&lag, waits: true)
                 }
-                let limit = isFlushed ? nil : LogWriter.idleMilliseconds
-                if !parker.park(milliseconds: limit) {
-                    flushWatermark()
-                    unflushedBatches = 0
-                }
-                continue
+                // Other work may roll or cut the log.
+                endSidecarSync(&lag, waits: job.work != nil)
+                run(job)
+                lag.noteBatch()
+                if lag.isSyncDue { beginSidecarSync(&lag) }
             }
-            for job in jobs { run(job) }
-            unflushedBatches += jobs.count
-            if unflushedBatches >= LogWriter.batchesBetweenFlushes {
-                flushWatermark()
-                unflushedBatches = 0
+            guard jobs.isEmpty else { continue }
+            if isFailed || isStopping {
+                endSidecarSync(&lag, waits: true)
+                if !isFailed { beginSidecarSync(&lag) }
+                return endSidecarSync(&lag, waits: true)
             }
+            let isFlushed = log.withLock { log in
+                recordCommitted(&log)
+                return log.watermarkIsFlushed
+            }
+            // The end of a sync wakes this thread.
+            let limit = isFlushed || lag.isSyncing ? nil : LogWriter.idleMilliseconds
+            if !parker.park(milliseconds: limit) { beginSidecarSync(&lag) }
         }
     }
 
@@ -306,15 +321,39 @@ package final class LogWriter: Sendable {
         }
     }
 
-    private func flushWatermark() {
-        let result = log.withLock { log in
-            beginWriting()
-            defer { endWriting() }
-            recordCommitted(&log)
-            return Result { () throws(StorageError) in try log.flushWatermark() }
+    private func beginSidecarSync(_ lag: inout SidecarLag) {
+        lag.noteSyncBegan()
+        do throws(StorageError) {
+            let sync = try log.withLock { log throws(StorageError) in
+                recordCommitted(&log)
+                return try log.beginWatermarkFlush()
+            }
+            if let sync { return syncer.begin(sync) }
+        } catch {
+            fail(error)
         }
-        writing.withLock { $0.counters.watermarkFlushes += 1 }
-        if case .failure(let error) = result { fail(error) }
+        lag.noteSyncEnded()
+    }
+
+    /// Takes the result of the sidecar's sync, if there is one.
+    private func endSidecarSync(_ lag: inout SidecarLag, waits: Bool) {
+        while lag.isSyncing {
+            guard let (result, duration) = syncer.takeResult() else {
+                guard waits else { return }
+                _ = parker.park(milliseconds: nil)
+                continue
+            }
+            lag.noteSyncEnded()
+            do throws(StorageError) {
+                try log.withLock { log throws(StorageError) in try log.endWatermarkFlush(result) }
+            } catch {
+                fail(error)
+            }
+            writing.withLock { writing in
+                writing.counters.watermarkFlushes += 1
+                if duration > slowSync { writing.noteSlowSync() }
+            }
+        }
     }
 
     private func beginWriting() {
@@ -325,8 +364,7 @@ package final class LogWriter: Sendable {
         let now = ContinuousClock.now
         writing.withLock { writing in
             guard let beganAt = writing.beganAt.take(), now - beganAt > slowSync else { return }
-            writing.lastSlowAt = now
-            writing.counters.slowSyncs += 1
+            writing.noteSlowSync()
         }
     }
 

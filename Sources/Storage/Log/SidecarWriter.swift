@@ -7,7 +7,8 @@ struct SidecarWriter: Sendable {
     private var slots: Int
     /// Slots that are not in the file yet.
     private var pending: [UInt8] = []
-    private(set) var isSynced = true
+    /// How many slots are durable.
+    private var syncedSlots: Int
     /// The last committed transaction in the sidecar's newest watermark.
     private(set) var lastCommitted: Zxid?
 
@@ -18,6 +19,7 @@ struct SidecarWriter: Sendable {
         try file.write(Sidecar.header(log: log, previous: previous), at: 0)
         try file.sync()
         slots = Sidecar.headerSlots
+        syncedSlots = slots
     }
 
     /// Opens an existing sidecar, to lower its watermark.
@@ -26,7 +28,10 @@ struct SidecarWriter: Sendable {
         self.log = log
         slots = max(
             Sidecar.headerSlots, (try file.size() + Sidecar.slotSize - 1) / Sidecar.slotSize)
+        syncedSlots = slots
     }
+
+    var isSynced: Bool { syncedSlots == slots }
 
     /// Writes the pending slots and a watermark. Called after the log was synced.
     mutating func write(_ watermark: Sidecar.Watermark) throws(StorageError) {
@@ -35,13 +40,21 @@ struct SidecarWriter: Sendable {
         slots += pending.count / Sidecar.slotSize
         pending.removeAll(keepingCapacity: true)
         lastCommitted = watermark.committed
-        isSynced = false
     }
 
     mutating func sync() throws(StorageError) {
         if isSynced { return }
         try file.sync()
-        isSynced = true
+        syncedSlots = slots
+    }
+
+    /// A sync of all that is written so far, for another thread.
+    var pendingSync: SidecarSync { SidecarSync(file: file, slots: slots) }
+
+    /// Takes a sync that has succeeded.
+    mutating func note(_ sync: SidecarSync) {
+        assert(sync.file === file, "the log has rolled during a sync of its sidecar")
+        syncedSlots = max(syncedSlots, sync.slots)
     }
 
     /// Adds a slot. The next `write` writes it to the file.

@@ -131,6 +131,31 @@ package struct TransactionLog: ~Copyable, Sendable {
         }
     }
 
+    /// Like `flushWatermark`, but leaves the sync to another thread. Until `endWatermarkFlush`, the log
+    /// may only append and sync.
+    ///
+    /// - Returns: Nil if there is nothing to sync.
+    /// - Throws: `.disk` and `.dead`.
+    mutating func beginWatermarkFlush() throws(StorageError) -> SidecarSync? {
+        if isDead { throw .dead }
+        if watermarkIsFlushed { return nil }
+        return try poisonOnError { log throws(StorageError) in
+            if log.lastSynced == log.lastAppended,
+                log.file?.sidecar.lastCommitted != log.knownCommitted
+            {
+                try log.writeWatermark()
+            }
+            return log.file?.sidecar.pendingSync
+        }
+    }
+
+    /// A failed sync is never repeated, so it ends the log.
+    mutating func endWatermarkFlush(_ result: Result<SidecarSync, StorageError>)
+        throws(StorageError)
+    {
+        try poisonOnError { log throws(StorageError) in log.file?.sidecar.note(try result.get()) }
+    }
+
     /// Continues after a snapshot that has replaced all log files.
     mutating func startAfterSnapshot(_ zxid: Zxid) {
         precondition(file == nil, "the log must be rolled before its files are set aside")
