@@ -3,7 +3,7 @@ import Jute
 import Node
 
 extension ClientLoop {
-    func report(isDetailed: Bool) -> ClientPortReport {
+    func report(with details: ClientPortReport.Details) -> ClientPortReport {
         var report = ClientPortReport()
         let counts = service.statistics
         (report.connectionCount, report.watchCount) = (service.connectionCount, service.watchCount)
@@ -13,9 +13,16 @@ extension ClientLoop {
             Int(counts.replies), Double(counts.totalMs), Int(counts.shortestMs),
             Int(counts.longestMs)
         )
-        guard isDetailed else { return report }
-        report.connections = service.allConnections.map(describe)
-        report.watches = service.allConnections.map { $0.watches.map(\.key) }.filter { !$0.isEmpty }
+        switch details {
+        case .none:
+            break
+        case .connections:
+            report.connections = service.allConnections.map(describe)
+        case .watches(let others):
+            let summary = service.watchSummary
+            let shared = summary.paths == 0 ? 0 : others.count(where: service.isWatched)
+            report.watches = (summary.connections, summary.paths - shared, summary.watches)
+        }
         return report
     }
 

@@ -44,10 +44,11 @@ package final class ClientPort: Sendable {
 
     /// The present numbers. `complete` may be called on the replica's thread.
     package func report(
-        isDetailed: Bool, complete: @escaping @Sendable (ClientPortReport) -> Void
+        with details: ClientPortReport.Details,
+        complete: @escaping @Sendable (ClientPortReport) -> Void
     ) {
         guard let loop = running.withLock({ $0 }) else { return complete(ClientPortReport()) }
-        loop.eventLoop.execute { complete(loop.value.report(isDetailed: isDetailed)) }
+        loop.eventLoop.execute { complete(loop.value.report(with: details)) }
     }
 
     /// Opens the ports. Must be called before the node starts.

@@ -200,16 +200,15 @@ struct FourLetterWords {
     /// As in ZooKeeper, watches on children alone are left out.
     private var dataWatches: [(session: SessionID, paths: [ZnodePath])] {
         service.allConnections.map { connection in
-            (connection.session, connection.watches.filter { $0.value != .children }.map(\.key))
+            (connection.session, connection.watches.filter { $0.value.concernsData }.map(\.key))
         }.filter { !$0.paths.isEmpty }
     }
 
     private func watchSummary() -> [String] {
-        let watches = dataWatches
-        let paths = watches.flatMap(\.paths)
+        let summary = service.dataWatchSummary
         return [
-            "\(watches.count) connections watching \(Set(paths).count) paths",
-            "Total watches:\(paths.count)",
+            "\(summary.connections) connections watching \(summary.paths) paths",
+            "Total watches:\(summary.watches)",
         ]
     }
 

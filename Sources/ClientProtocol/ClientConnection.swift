@@ -98,6 +98,8 @@ package final class ClientConnection {
     /// How many pairs of an identity and an entry of an ACL were compared in this turn.
     var comparisons = 0
     var watchBytes = 0
+    /// On how many paths a watch concerns the data.
+    var dataWatchCount: Int = 0
     /// The last value of `memoryBytes` that was added to the service's total.
     var countedBytes = 0
 

@@ -309,6 +309,10 @@ package final class ClientService {
 
     package var connectionCount: Int { connections.count }
     package var watchCount: Int { watches.count }
+    package var watchSummary: WatchSummary { watches.summary }
+    package var dataWatchSummary: WatchSummary { watches.dataSummary }
+
+    package func isWatched(_ path: ZnodePath) -> Bool { watches.isWatched(path) }
 
     /// The zxid in replies. At the beginning of an epoch it is the zxid with the counter 0, because
     /// a ZooKeeper leader tells its clients this zxid.

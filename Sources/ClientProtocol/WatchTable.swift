@@ -15,6 +15,17 @@ package struct WatchModes: OptionSet, Sendable {
     /// Fires for everything that `data` fires for, each time, also for all znodes below.
     package static let recursive = WatchModes(rawValue: 8)
     package static let any: WatchModes = [.data, .children, .persistent, .recursive]
+
+    /// ZooKeeper's words about watches leave out those on children alone.
+    package var concernsData: Bool { !subtracting(.children).isEmpty }
+}
+
+/// How many connections watch how many paths.
+package struct WatchSummary: Equatable, Sendable {
+    package var connections: Int = 0
+    package var paths: Int = 0
+    /// One for each path of each connection.
+    package var watches: Int = 0
 }
 
 /// The raw values are those in a notification.
@@ -34,12 +45,21 @@ enum WatchEvent: Int32 {
 /// All watches of a node's clients. Each connection has the modes of its own watches; this table
 /// finds the connections by path.
 struct WatchTable {
-    private var watchers: [ZnodePath: Set<ClientConnection>] = [:]
+    private struct Watchers {
+        var connections: Set<ClientConnection> = []
+        /// How many of them have a watch that concerns the data.
+        var dataCount: Int = 0
+    }
+
+    private var watchers: [ZnodePath: Watchers] = [:]
     /// The number of recursive watches, by the length of their path. Only ancestors with one of
     /// these lengths are looked up, because a path can have thousands of ancestors.
     private var recursiveLengths: [Int: Int] = [:]
     /// Each mode counts as one watch.
     private(set) var count = 0
+    private(set) var summary: WatchSummary = WatchSummary()
+    /// Only the watches that concern the data.
+    private(set) var dataSummary: WatchSummary = WatchSummary()
 
     /// The memory for one path of one connection, without the path itself. An estimate.
     private static let entryBytes = 200
@@ -56,6 +76,7 @@ struct WatchTable {
     }
 
     mutating func removeAll(for connection: ClientConnection) {
+        if !connection.watches.isEmpty { summary.connections -= 1 }
         for (path, old) in exchange(&connection.watches, with: [:]) {
             replace(old, with: [], on: path, for: connection)
         }
@@ -66,25 +87,49 @@ struct WatchTable {
         for connection: ClientConnection
     ) {
         guard old != new else { return }
+        summary.connections -= connection.watches.isEmpty ? 0 : 1
         connection.watches[path] = new.isEmpty ? nil : new
+        summary.connections += connection.watches.isEmpty ? 0 : 1
+        if old.concernsData != new.concernsData {
+            countDataWatch(change: new.concernsData ? 1 : -1, on: path, for: connection)
+        }
         count += new.rawValue.nonzeroBitCount - old.rawValue.nonzeroBitCount
         let length = path.bytes.count
         if old.isEmpty {
-            watchers[path, default: []].insert(connection)
+            watchers[path, default: Watchers()].connections.insert(connection)
+            summary.watches += 1
             connection.watchBytes += length + Self.entryBytes
         } else if new.isEmpty {
-            watchers[path]?.remove(connection)
-            watchers[path]?.shrinkIfSparse()
-            if watchers[path]?.isEmpty == true { watchers[path] = nil }
+            watchers[path]?.connections.remove(connection)
+            watchers[path]?.connections.shrinkIfSparse()
+            if watchers[path]?.connections.isEmpty == true { watchers[path] = nil }
+            summary.watches -= 1
             connection.watchBytes -= length + Self.entryBytes
             connection.watches.shrinkIfSparse()
         }
+        summary.paths = watchers.count
         if old.contains(.recursive) != new.contains(.recursive) {
             let remaining =
                 recursiveLengths[length, default: 0] + (new.contains(.recursive) ? 1 : -1)
             recursiveLengths[length] = remaining > 0 ? remaining : nil
         }
     }
+
+    private mutating func countDataWatch(
+        change: Int, on path: ZnodePath, for connection: ClientConnection
+    ) {
+        /// Returns 1 if the count is no longer 0, and -1 if it has become 0.
+        func adjust(_ count: inout Int) -> Int {
+            count += change
+            assert(count >= 0, "a watch was removed twice")
+            return count.signum() - (count - change).signum()
+        }
+        dataSummary.watches += change
+        dataSummary.connections += adjust(&connection.dataWatchCount)
+        dataSummary.paths += adjust(&watchers[path, default: Watchers()].dataCount)
+    }
+
+    func isWatched(_ path: ZnodePath) -> Bool { watchers[path] != nil }
 
     /// Finds the connections that must be told of an event, and removes the watches that fire only
     /// once. A connection is told once, even if several of its watches fire.
@@ -106,7 +151,8 @@ struct WatchTable {
     private func connections(
         watching path: ZnodePath, with modes: WatchModes
     ) -> Set<ClientConnection> {
-        watchers[path]?.filter { $0.watches[path]?.isDisjoint(with: modes) == false } ?? []
+        watchers[path]?.connections.filter { $0.watches[path]?.isDisjoint(with: modes) == false }
+            ?? []
     }
 }
 

@@ -62,11 +62,12 @@ package struct GatewayOptions: Sendable {
     package var expectsBackups: Bool = false
     /// Returns the numbers of the port for ZooKeeper's clients; nil without such a port.
     package var clientPortCounts: @Sendable () -> ClientPortCounts? = { nil }
-    /// Asks that port for a report, which is detailed if the first parameter is true.
+    /// Asks that port for a report.
     package var clientPortReport:
-        @Sendable (Bool, @escaping @Sendable (ClientPortReport) -> Void) -> Void = {
-            $1(ClientPortReport())
-        }
+        @Sendable (ClientPortReport.Details, @escaping @Sendable (ClientPortReport) -> Void) -> Void =
+            {
+                $1(ClientPortReport())
+            }
     package var version = "0"
     /// The versions of the libraries that this program uses.
     package var libraryVersions: [(name: String, version: String)] = []

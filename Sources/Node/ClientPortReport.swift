@@ -15,16 +15,23 @@ package struct ClientPortReport: Sendable {
         }
     }
 
+    /// What a report has besides the counters.
+    package enum Details: Sendable {
+        case none
+        case connections
+        /// The summary of the watches. `besides` are the paths that requests over HTTP wait for.
+        case watches(besides: Set<ZnodePath>)
+    }
+
     package var connectionCount = 0
     package var watchCount = 0
     package var received = 0
     package var sent = 0
     package var failedAuthentications = 0
     package var latencyMs: (count: Int, sum: Double, shortest: Int, longest: Int) = (0, 0, 0, 0)
-    /// Only in a detailed report.
     package var connections: [Connection] = []
-    /// Only in a detailed report: the paths of each connection that has watches.
-    package var watches: [[ZnodePath]] = []
+    /// `paths` leaves out those that the request has named.
+    package var watches: (connections: Int, paths: Int, total: Int) = (0, 0, 0)
 
     package init() {}
 

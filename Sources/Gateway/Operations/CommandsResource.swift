@@ -24,11 +24,30 @@ struct CommandsResource: Sendable {
     /// `GET /commands/{name}`. As in ZooKeeper, the status is 200 even if `error` is set.
     func runCommand(_ call: Call) throws(Problem) -> Reply {
         guard case .name(let name) = call.match.target else { throw Problem(.noRoute) }
-        return .after({ context.options.clientPortReport(AdminCommands.needsDetails(name), $0) }) {
+        guard ["watch_summary", "wchs"].contains(name) else {
+            let listsConnections = ["stats", "stat", "connections", "cons"].contains(name)
+            return answer(name, to: call, with: listsConnections ? .connections : .none)
+        }
+        return .lane(.reading) {
+            let waits = node.waits.descriptions.map { $0.interests.map(\.path) }
+            let paths = Set(waits.joined())
+            let summary = (
+                connections: waits.count, paths: paths.count, total: waits.joined().count
+            )
+            return answer(name, to: call, with: .watches(besides: paths), waits: summary)
+        }
+    }
+
+    private func answer(
+        _ name: String, to call: Call, with details: ClientPortReport.Details,
+        waits: (connections: Int, paths: Int, total: Int) = (0, 0, 0)
+    ) -> Reply {
+        .after({ context.options.clientPortReport(details, $0) }) {
             clients throws(Problem) in
             .lane(.reading) { () throws(Problem) in
                 let commands = AdminCommands(
-                    source: self, clients: clients, showsSessions: call.credentials.role == .admin)
+                    source: self, clients: clients, waits: waits,
+                    showsSessions: call.credentials.role == .admin)
                 return .now(
                     call.json(zxid: node.servedZxid, reserving: 1_024) {
                         commands.write(name, to: &$0)
@@ -41,6 +60,8 @@ struct CommandsResource: Sendable {
 private struct AdminCommands {
     let source: CommandsResource
     let clients: ClientPortReport
+    /// The waiting requests, counted as watches.
+    let waits: (connections: Int, paths: Int, total: Int)
     /// ZooKeeper computes the password of a session from its id.
     let showsSessions: Bool
 
@@ -66,10 +87,6 @@ private struct AdminCommands {
         (["voting_view"], { $0.writeVotingView }),
         (["zabstate"], { $0.writeZabState }),
     ]
-
-    static func needsDetails(_ name: String) -> Bool {
-        ["stats", "stat", "connections", "cons", "watch_summary", "wchs"].contains(name)
-    }
 
     func write(_ name: String, to json: inout JSONWriter) {
         let command = Self.commands.first { $0.names.contains(name) }
@@ -165,11 +182,9 @@ private struct AdminCommands {
     }
 
     private func writeWatchSummary(_ json: inout JSONWriter) {
-        let waits = node.waits.descriptions.map { $0.interests.map(\.path) } + clients.watches
-        let paths = waits.flatMap(\.self)
-        json.member("num_connections", waits.count)
-        json.member("num_paths", Set(paths).count)
-        json.member("num_total_watches", paths.count)
+        json.member("num_connections", waits.connections + clients.watches.connections)
+        json.member("num_paths", waits.paths + clients.watches.paths)
+        json.member("num_total_watches", waits.total + clients.watches.total)
     }
 
     private func writeLeader(_ json: inout JSONWriter) {
