@@ -157,7 +157,6 @@ extension ClientService {
                 if let data { body.write(raw: data) }
             }
         } else if read.code == .getChildren || read.code == .getChildren2 {
-            replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
             try writeChildren(of: znode, at: read.path, in: tree, to: &body)
         }
         if read.code != .getChildren {
@@ -168,6 +167,12 @@ extension ClientService {
     private func writeChildren(
         of znode: ZnodeID, at path: ZnodePath, in tree: DataTree, to body: inout JuteWriter
     ) throws(ErrorCode) {
+        let version = ChildListCache.Version(tree.stat(of: znode))
+        if let list = childLists.list(of: path, at: version) {
+            replica.expectWork(microseconds: list.count / 1_000)
+            return body.write(raw: list)
+        }
+        replica.expectWork(microseconds: Int(version.childCount) / 2)
         let hidden = tree.hiddenChildren(of: path)
         let start = body.bytes.count
         // While a reply grows and is copied to the socket, it needs three times its size.
@@ -185,6 +190,7 @@ extension ClientService {
         }
         guard body.bytes.count <= limit else { throw .marshallingError }
         body.replace(intAt: start, with: count)
+        childLists.keep(body.bytes[start...], of: path, at: version)
     }
 }
 

@@ -58,6 +58,7 @@ package final class ClientService {
     private var lastNumber = 0
     var bySession: [SessionID: ClientConnection] = [:]
     var watches = WatchTable()
+    var childLists: ChildListCache
 
     /// Connections that may have a request that can begin. They take turns.
     private var ready: Deque<ClientConnection> = []
@@ -95,6 +96,7 @@ package final class ClientService {
         self.replica = replica
         self.options = options
         self.random = random
+        childLists = ChildListCache(maxBytes: options.memoryBytes / 8)
     }
 
     // MARK: What happens on sockets
@@ -219,6 +221,7 @@ package final class ClientService {
     private func countMemory(of connection: ClientConnection) {
         let bytes = connection.memoryBytes
         memoryBytes += bytes - exchange(&connection.countedBytes, with: bytes)
+        if memoryBytes + childLists.sizeBytes > options.memoryBytes { childLists.removeAll() }
         while memoryBytes > options.memoryBytes,
             let largest = connections.values.max(by: {
                 ($0.countedBytes, $0.number) < ($1.countedBytes, $1.number)
@@ -260,12 +263,14 @@ package final class ClientService {
     package func closeSessions() {
         for connection in Array(bySession.values) { close(connection) }
         abandonedWrites = AbandonedWrites()
+        childLists.removeAll()
     }
 
     /// Closes silent connections. Must be called twice a second.
     package func tick(now: Milliseconds) {
         updateMode(now: now)
         abandonedWrites.expire(now)
+        childLists.sweep(now: now)
         minTimeoutMs = bySession.values.lazy.map(\.timeoutMs).min() ?? .max
         // A connection that waits for its turn is not silent: this node has not read its packets.
         for connection in Array(connections.values) where !connection.isReady {
