@@ -27,6 +27,8 @@ struct Rounds {
     private var position: Position = .beforeRound
     private var round: Int = 0
     private var backoff: Backoff
+    /// Nil after the first attempt.
+    private var firstWait: Duration?
     private(set) var failures: AddressFailures
 
     /// `limit` replaces the client's timeout. With zero, each address is asked once.
@@ -43,6 +45,7 @@ struct Rounds {
         cutoff = takesItsTime ? request.deadline : end
         lastStart = limit == nil || isOneRound ? cutoff : end
         backoff = request.backoff
+        firstWait = request.firstWait
         failures = AddressFailures(settings.endpoints)
     }
 
@@ -54,9 +57,10 @@ struct Rounds {
         guard case .inRound(var waiting, let mayReconnect) = position else { return .giveUp }
         guard let index = waiting.popFirst() else { return pause(context) }
         position = .inRound(waiting: waiting, mayReconnect: mayReconnect)
+        let attempted = firstWait.take().map(request.waiting) ?? request
         return .attempt(
             Attempt(
-                request, at: index, round: round, cutoff: cutoff, settings: settings,
+                attempted, at: index, round: round, cutoff: cutoff, settings: settings,
                 now: context.now))
     }
 

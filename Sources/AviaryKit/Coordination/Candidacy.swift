@@ -7,6 +7,10 @@ package struct Candidacy: Sendable {
         let warning: String?
     }
 
+    /// For how long the first request waits for its turn. A node asks a quorum before it grants the
+    /// lock after a wait, so a short turn needs no further request.
+    private static let firstWait: Duration = .seconds(1)
+
     package let client: EnsembleClient
     package let path: String
     /// Asks for the lock. If the same session repeats it, there is still only one entry.
@@ -66,13 +70,20 @@ package struct Candidacy: Sendable {
     {
         var hasWaited = false
         var hasLostCopy = false
+        var firstWait = nextWait > Self.firstWait ? Self.firstWait : nil
         while true {
-            let request = session.lease.own(request.waiting(hasWaited ? nextWait : .zero))
+            var request = session.lease.own(request.waiting(hasWaited ? nextWait : .zero))
+            request.firstWait = firstWait.take()
             let answer: Answer
             do {
                 answer = try await client.sendUntilAnswered(request.ending(at: cutoff))
             } catch  where hasWaited && error.kind == .unavailable && !Task.isCancelled {
                 throw busy
+            } catch  where request.firstWait != nil && error.code == "no-node" {
+                // The entry was deleted during the wait, perhaps after a lost copy.
+                session.forbidReuse()
+                hasLostCopy = true
+                continue
             }
             // The lost copy could create an entry after the release.
             if answer.followsLostCopy {

@@ -30,6 +30,8 @@ public struct AviaryRequest: Sendable {
     package var hasBorrowedKey: Bool = false
     /// When the request's wait began, and how long it is. A later attempt waits only for the rest.
     package var timedWait: (start: ContinuousClock.Instant, length: Duration)?
+    /// For how long the node may hold the first attempt. Later attempts do not wait.
+    var firstWait: Duration?
     /// Replaces GET by a method that `Method` lacks, or whose answer needs no other treatment.
     package var readingMethod: String?
     /// Whether the transport may return before the body has arrived; see `Answer.stream`.

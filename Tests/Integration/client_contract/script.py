@@ -10,12 +10,14 @@ from http.client import HTTPConnection, parse_headers
 from threading import Thread, Timer
 
 from harness.ports import free_port
+from harness.waiting import eventually
 
 PROBLEMS = {"electing": (503, "electing"), "denied": (401, "unauthenticated")}
 PROBLEMS["crowded"] = (429, "too-many-keys")
 PROBLEMS["full"] = (429, "busy")
 WRITES_ONLY = ("crowded", "lost", "dropped", "asleep")
-HAND_OVERS = ("handing", "stale", "isolated")
+EARLY_HAND_OVERS = ("prompt", "unheard", "emptied")
+HAND_OVERS = (*EARLY_HAND_OVERS, "handing", "cut", "stale", "isolated")
 SHORT_RETENTION = ("forgetful", "brief")
 TOKEN_CHANGES = ("rotated", "lagging", "revoked")
 
@@ -30,7 +32,9 @@ class Address(socketserver.ThreadingTCPServer):
         self.requests, self.first_asked = 0, None
         self.renewals = 0
         self.lock_requests = 0
+        self.entry_reads = 0
         self.confirmations = 0
+        self.cut_connection = None
         self.holder = None
         self.refused_waits = []
         self.token_file = clock.with_suffix(".token")
@@ -74,6 +78,8 @@ class _Exchange(socketserver.StreamRequestHandler):
 
     def act(self, step, line, headers):
         body = self.rfile.read(int(headers.get("Content-Length", 0)))
+        self.server.lock_requests += line.startswith(b"POST /v1/locks/")
+        self.server.entry_reads += line.startswith(b"GET /v1/locks/")
         if step in TOKEN_CHANGES:
             step = self.judge_token(step, headers["Authorization"])
         if step == "full":
@@ -109,18 +115,48 @@ class _Exchange(socketserver.StreamRequestHandler):
     def judge_hand_over(self, step, method, target):
         address = self.server
         is_lock = target.startswith("/v1/locks/")
-        address.lock_requests += is_lock and method == "POST"
+        is_first = is_lock and method == "POST" and address.lock_requests == 1
+        if step in EARLY_HAND_OVERS:
+            if is_first:
+                Thread(target=self.release_early, args=(step,), daemon=True).start()
+            return "lost" if is_first and step == "unheard" else "node"
+        if is_first and step == "cut":
+            return "cut"
         if not is_lock or method != "GET":
             return "node"
         if "linearizable" in target:
             address.confirmations += 1
             return "electing" if step == "isolated" and address.confirmations <= 2 else "node"
+        if address.cut_connection:
+            address.cut_connection.close()
+        is_honest = step in ("handing", "cut")
         if address.holder:
-            if step != "handing":
+            if not is_honest:
                 self.delete(target.partition("?")[0].replace("/locks/", "/znodes/"))
-            self.delete(address.holder)
-            address.holder = None
-        return "node" if step == "handing" else "first"
+            self.release()
+        return "node" if is_honest else "first"
+
+    def release(self):
+        holder, self.server.holder = self.server.holder, None
+        self.delete(holder)
+
+    def release_early(self, step):
+        entry = self.queued_entry()
+        if step == "emptied":
+            self.delete(entry)
+        self.release()
+
+    def queued_entry(self):
+        """Waits until the client is in the queue, and returns the address of its entry."""
+        lock = self.server.holder.rpartition("/")[0]
+
+        def queue():
+            with contextlib.closing(HTTPConnection("127.0.0.1", self.server.node_port)) as node:
+                node.request("GET", lock.replace("/znodes/", "/locks/"))
+                return json.load(node.getresponse())["queue"]
+
+        (entry,) = eventually(queue, "the client is in the queue")
+        return f"{lock}/{entry['token']}"
 
     def delete(self, target):
         with contextlib.closing(HTTPConnection("127.0.0.1", self.server.node_port)) as node:
@@ -145,6 +181,10 @@ class _Exchange(socketserver.StreamRequestHandler):
     def relay(self, request, step):
         with socket.create_connection(("127.0.0.1", self.server.node_port)) as node:
             node.sendall(request)
+            if step == "cut":
+                self.server.cut_connection = node.dup()
+                self.queued_entry()
+                return
             while node in select.select([node, self.connection], [], [])[0] and (
                 piece := node.recv(1 << 16)
             ):

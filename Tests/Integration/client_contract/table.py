@@ -21,7 +21,11 @@ and as `b` from then on.
     judging     is `electing` for writes, and passes the cancellation of a key on
     slow        holds each renewal for a quarter of its session's timeout
     deaf        never answers a renewal
-    handing     releases the lock's holder when the client waits for its turn
+    prompt      releases the lock's holder while the first request for the lock waits
+    unheard     is `prompt`, and loses the answer to that request
+    emptied     is `prompt`, but deletes the client's entry first
+    handing     releases the lock's holder when the client reads its entry
+    cut         is `handing`, and cuts the first request off; the node learns that after the second
     stale       also deletes the client's entry, and calls it the first in local reads
     isolated    is `stale`, and has no leader for the next two linearizable reads
     rotated     puts a new token into the client's file, and refuses the old one
@@ -50,6 +54,8 @@ class Row:
     renewing: int | None = None
     # How often a lock is asked for, which is a write; None for any number.
     lock_requests: int | None = None
+    # How often the client reads its place in the queue; None for any number.
+    entry_reads: int | None = None
 
     def __str__(self):
         return f"{self.call}: {self.addresses}"
@@ -91,7 +97,13 @@ TABLE = [
     Row("lock-at-once", "frozen frozen node", "ok"),
     # Without a deadline, these wait through an outage at their start.
     *(Row(call, "outage", "ok", timeout=2) for call in ("live", "lock", "register")),
-    # A hand-over needs no second write, but only a quorum grants a lock.
+    # A short turn takes one request and the release.
+    Row("lock", "prompt", "ok", lock_requests=1, entry_reads=0),
+    Row("lock", "unheard", "ok", lock_requests=2, entry_reads=0),
+    Row("lock", "emptied", "ok", lock_requests=2, entry_reads=0),
+    Row("lock", "cut", "ok", lock_requests=3),
+    Row("lock", "full", "ok", lock_requests=2),
+    # A later hand-over needs no second write, but only a quorum grants a lock.
     Row("lock", "handing", "ok", lock_requests=1),
     Row("lock", "stale", "ok", lock_requests=2),
     Row("lock", "isolated", "ok", lock_requests=2),

@@ -161,8 +161,11 @@ def play(stage, client, row):
         assert stat["numChildren"] == row.writes or "revoked" in row.addresses, errors
         assert row.renewing in (None, sum(address.renewals > 0 for address in addresses))
         assert row.lock_requests in (None, addresses[0].lock_requests)
+        assert row.entry_reads in (None, addresses[0].entry_reads)
+        assert addresses[0].holder is None, "the client has got the lock beside its holder"
         assert sum(address.requests for address in addresses) <= row.most_requests
-        assert errors.count("no room for more waiting") == ("full" in row.addresses), errors
+        is_crowded = row.call == "follow" and "full" in row.addresses
+        assert errors.count("no room for more waiting") == is_crowded, errors
         return process.returncode, output.split(), errors
 
 

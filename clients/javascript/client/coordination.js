@@ -24,6 +24,11 @@ const local = { consistency: 'local' }
 const timeToLeave = 1000
 /** Work that ends within so many milliseconds needs no watch, because its release finds a deletion. */
 const watchDelay = 100
+/**
+ * For how many milliseconds the first request waits for its turn. A node asks a quorum before it
+ * grants the lock after a wait, so a short turn needs no further request.
+ */
+const firstWait = 1000
 
 /**
  * A release answers only the long poll of the next contender, but the bell wakes all of them. So
@@ -131,9 +136,10 @@ export async function hold(client, kind, path, body, { sessionTimeout, signal, w
       patience.signal.throwIfAborted()
       const session = idle.take(sessionTimeout) ?? await Session.open(sender, sessionTimeout, patience.signal, { isPatient: true })
       const waiting = following(patience.signal, session.signal)
+      const mayWait = inQueue - elapsed() > firstWait
       let entry
       try {
-        entry = await acquire(client, { target, path, body, onQueued }, session, waiting.signal).catch(expecting('session-expired', 'zxid-diverged'))
+        entry = await acquire(client, { target, path, body, mayWait, onQueued }, session, waiting.signal).catch(expecting('session-expired', 'zxid-diverged'))
       } finally {
         waiting.abort()
         if (!entry) await session.close({ timeout: Math.min(allowance, Math.max(timeToLeave, limit + allowance - elapsed())) })
@@ -184,15 +190,18 @@ async function release({ sender }, queue, { token, hasStrayRequest }, session) {
 
 /**
  * @param {Client} client
- * @param {{ target: string, path: string, body: object, onQueued: () => void }} contest
+ * @param {{ target: string, path: string, body: object, mayWait: boolean, onQueued: () => void }} contest
  * @param {Session} session
  * @param {AbortSignal} signal
  */
-async function acquire(client, { target, path, body, onQueued }, session, signal) {
+async function acquire(client, { target, path, body, mayWait, onQueued }, session, signal) {
   let unanswered = 0
   const request = { method: 'POST', repeatable: true, body, headers: session.headers, signal, onAttempt: () => { unanswered++ } }
-  for (;;) {
-    const { status, zxid, json: entry } = await client.sender.persist(target, request)
+  // The entry can be deleted during the wait.
+  const askAndWait = () => client.sender.persist(target, { ...request, firstWait }).catch(expecting('no-node'))
+  let first = mayWait && polls.hasRoom ? await polls.use(signal, askAndWait) : null
+  for (;; first = null) {
+    const { status, zxid, json: entry } = first ?? await client.sender.persist(target, request)
     unanswered--
     if (status !== 201) {
       onQueued()

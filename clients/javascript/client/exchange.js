@@ -22,6 +22,7 @@ import { following } from './time.js'
 /**
  * @typedef {object} Internals What only the client itself adds to a request.
  * @property {boolean} [subscribes] Whether it may poll slowly if a node has no room for its wait.
+ * @property {number} [firstWait] For how many milliseconds a node may hold the first attempt. Later attempts do not wait.
  * @property {string[]} [nodes] Replaces the client's.
  * @property {boolean} [spreads] Asks the nodes in the client's random order.
  * @property {Shortcut} [shortcut]

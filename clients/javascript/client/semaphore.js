@@ -10,6 +10,9 @@ export class Semaphore {
     this.queue = new Set()
   }
 
+  /** Whether `use` would begin at once. */
+  get hasRoom() { return this.free > 0 }
+
   /** @template T @param {AbortSignal} signal Ends the wait. @param {() => Promise<T>} work */
   async use(signal, work) {
     signal.throwIfAborted()

@@ -240,7 +240,7 @@ export class Sender {
     const progress = { round: 0, remaining, hasTime: () => isWorthTrying(remaining(), limit), isDoubtful: false, failures: new Map() }
     const end = following(request.signal, isCleanup ? undefined : this.closed)
     const { signal } = end
-    const isShort = !patience && !onLine
+    const isShort = !patience && !onLine && !request.firstWait
     if (isShort) abortAfter(end, limit)
     const round = () => this.round(target, { ...request, signal }, progress)
     const roundInTurn = () => {
@@ -355,7 +355,9 @@ export class Sender {
         const limit = repeatable && patience <= 10_000 ? `${Math.ceil(Math.max(patience - 1000, patience / 2))}ms` : null
         request.onAttempt?.()
         progress.isDoubtful = method !== 'GET'
-        const attempt = { ...request, patience, headers: { 'Request-Timeout': limit, ...request.headers } }
+        const wait = !progress.failures.size && request.firstWait || 0
+        const query = wait ? { ...request.query, wait: `${wait}ms` } : request.query
+        const attempt = { ...request, query, patience: patience + wait, headers: { 'Request-Timeout': limit, ...request.headers } }
         const answer = !progress.failures.size && await this.askLocally(node, target, attempt) || await this.ask(node, target, attempt)
         if (method !== 'GET' && !target.endsWith('/keepalive')) this.writes++
         this.hasTokenWorked = true

@@ -67,6 +67,8 @@ class Request:
     """Whether a second copy does no harm, as for each GET."""
     wait: float = 0
     """For how long the node may wait for a change."""
+    first_wait: float = 0
+    """Replaces `wait` in the first attempt."""
     patience: float | None = None
     """For how long one node may be silent besides."""
     urgent: bool = False

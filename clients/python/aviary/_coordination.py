@@ -21,6 +21,9 @@ from ._values import AviaryError, expecting
 _LEAVING = 0.5
 # A block that ends within so many seconds needs no watch, because its release finds a deletion.
 _WATCH_DELAY = 0.1
+# For how long the first request waits for its turn. A node asks a quorum before it grants the lock
+# after a wait, so a short turn needs no further request.
+_FIRST_WAIT = 1
 
 
 class Lock:
@@ -145,8 +148,18 @@ async def hold(
 async def _acquire(sender: Sender, request: Request, loan: Loan, left: _Wait) -> Any:
     session = loan.session
     request = replace(request, headers=session.headers, repeatable=True)
+    first_wait = _FIRST_WAIT if left.in_queue > _FIRST_WAIT else 0
     while True:
-        answer = await sender.send(request, left.for_answer)
+        try:
+            answer = await sender.send(replace(request, first_wait=first_wait), left.for_answer)
+        except AviaryError as error:
+            if not first_wait or error.code != "no-node":
+                raise
+            # The entry was deleted during the wait, perhaps after a lost request.
+            loan.has_stray_request = True
+            continue
+        finally:
+            first_wait = 0
         loan.has_stray_request |= not source_of(answer).is_first_attempt
         entry = answer.json()
         if answer.status_code != 202:

@@ -226,7 +226,7 @@ class Sender:
 
     @asynccontextmanager
     async def _permit(self, call: _Call) -> AsyncIterator[None]:
-        if call.request.wait or call.request.urgent:
+        if call.request.wait or call.request.first_wait or call.request.urgent:
             yield
             return
         semaphore = (await self._connection.pools.current()).semaphore
@@ -312,6 +312,8 @@ class Sender:
         self, node: str, call: _Call, patience: float, limit: float
     ) -> httpx.Response:
         request, shortcut = call.request, call.request.shortcut
+        if request.first_wait and not call.failures:
+            request = replace(request, wait=request.first_wait)
         if (
             shortcut
             and not call.failures

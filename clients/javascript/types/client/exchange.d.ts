@@ -35,6 +35,7 @@ export function exchange(node: string, target: string, request: Request & Intern
 /**
  * @typedef {object} Internals What only the client itself adds to a request.
  * @property {boolean} [subscribes] Whether it may poll slowly if a node has no room for its wait.
+ * @property {number} [firstWait] For how many milliseconds a node may hold the first attempt. Later attempts do not wait.
  * @property {string[]} [nodes] Replaces the client's.
  * @property {boolean} [spreads] Asks the nodes in the client's random order.
  * @property {Shortcut} [shortcut]
@@ -104,6 +105,10 @@ export type Internals = {
      * Whether it may poll slowly if a node has no room for its wait.
      */
     subscribes?: boolean | undefined;
+    /**
+     * For how many milliseconds a node may hold the first attempt. Later attempts do not wait.
+     */
+    firstWait?: number | undefined;
     /**
      * Replaces the client's.
      */
