@@ -24,9 +24,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 RELEASE = ROOT / ".build/release"
 AVIARY = Path(os.environ.get("AVIARY_BINARY", RELEASE / "aviary"))
-APPLICATIONS = Path(os.environ.get("AVIARY_APPLICATIONS", ROOT / ".build/applications"))
-# They include ZooKeeper's server; see scripts/install-applications.
-JARS = APPLICATIONS / "spark/jars"
+# See scripts/unpack-from-debian-13.
+DEBIAN_13 = ROOT / ".build/debian-13"
+JARS = DEBIAN_13 / "libzookeeper-java/usr/share/java"
 VALUE = "x" * 100
 JSON_TYPE = ("--header", "Content-Type: application/json")
 
@@ -265,9 +265,9 @@ class Aviary(System):
         query = "?consistency=linearizable" if linearizable else ""
         return ["http", "--target", f"/v1/znodes/bench/{{}}{query}"]
 
-    def write(self):
+    def write(self, value=VALUE):
         target = ["--method", "PUT", "--target", "/v1/znodes/bench/{}"]
-        return ["http", *target, "--body", VALUE]
+        return ["http", *target, "--body", value]
 
     preload = write
 
@@ -352,8 +352,10 @@ class ZooKeeper(System):
             for i, host in enumerate(self.hosts)
         ]
         # Without a provider for slf4j, it writes no log.
-        named = ["zookeeper", "slf4j-api", "snappy", "metrics-core", "commons-cli", "commons-io"]
-        path = [jar for name in [*named, "netty"] for jar in sorted(JARS.glob(f"{name}-*.jar"))]
+        libraries = ["slf4j-api", "snappy-java", "metrics-core", "commons-cli", "commons-io"]
+        # Jute comes first, because the manifest of zookeeper.jar names the system's older one.
+        path = [JARS / "zookeeper-jute.jar", JARS / "zookeeper.jar"]
+        path += [f"/usr/share/java/{name}.jar" for name in libraries]
         commands = []
         for i in range(count):
             data = self.folder / f"data-{i}"
@@ -406,8 +408,8 @@ class ZooKeeper(System):
     def read(self, **_):
         return ["zookeeper", "--operation", "get", "--path", "/bench/{}"]
 
-    def write(self):
-        return ["zookeeper", "--operation", "set", "--path", "/bench/{}", "--value", VALUE]
+    def write(self, value=VALUE):
+        return ["zookeeper", "--operation", "set", "--path", "/bench/{}", "--value", value]
 
     def preload(self):
         return ["zookeeper", "--operation", "create", "--path", "/bench/{}", "--value", VALUE]
@@ -460,8 +462,7 @@ class ZooKeeper(System):
 
 
 def etcd_binary():
-    """See scripts/install-etcd."""
-    return ROOT / ".build/etcd/usr/bin/etcd"
+    return DEBIAN_13 / "etcd-server/usr/bin/etcd"
 
 
 class Etcd(System):
@@ -507,8 +508,8 @@ class Etcd(System):
         body = self.body(**({} if linearizable else {"serializable": True}))
         return ["http", "--method", "POST", "--target", "/v3/kv/range", "--body", body]
 
-    def write(self):
-        body = self.body(value=base64.b64encode(VALUE.encode()).decode())
+    def write(self, value=VALUE):
+        body = self.body(value=base64.b64encode(value.encode()).decode())
         return ["http", "--method", "POST", "--target", "/v3/kv/put", "--body", body]
 
     preload = write

@@ -1,36 +1,30 @@
-"""Aviary and ZooKeeper 3.9.5 in one ensemble, each as leader and as follower."""
+"""Aviary and the ZooKeeper 3.9 of Debian 13 in one ensemble, each as leader and as follower."""
 
 import pytest
+from harness.aviary import ROOT
 from harness.load import TransactionLoad
+from harness.zookeeper import class_path_with
 
-from .support import TIMEOUT, addresses, installed, kill_leader, pause_leader, wait_for
+from .support import TIMEOUT, addresses, kill_leader, pause_leader, wait_for
 
 pytestmark = pytest.mark.applications
 
-JARS = [
-    "zookeeper",
-    "commons-cli",
-    "commons-io",
-    "log4j",
-    "metrics-core",
-    "netty",
-    "slf4j",
-    "snappy",
-]
+JARS = ROOT / ".build/debian-13/libzookeeper-java/usr/share/java"
 
 
 @pytest.mark.parametrize(("first", "others"), [("java", "aviary"), ("aviary", "java")])
 def test_the_other_kind_takes_over_and_loses_nothing(make_served, connect, first, others):
-    jars = [jar for name in JARS for jar in installed("spark").glob(f"jars/{name}-*.jar")]
+    if not JARS.is_dir():
+        pytest.skip(f"{JARS} is missing: run scripts/install-applications")
     ensemble = make_served([others, others, first], start=False)
     for server in ensemble.javas:
-        server.use_class_path(":".join(map(str, jars)))
+        server.use_class_path(class_path_with(JARS))
     # With this file, a member without data votes at once. The higher number then wins.
     for number in 2, 3:
         (ensemble[number].data / "initialize").touch()
     ensemble.start(3, 2).wait_ready(TIMEOUT).start(1).wait_ready(TIMEOUT)
     assert ensemble.leader().kind == first
-    assert all(server.monitor()["zk_version"].startswith("3.9.5") for server in ensemble.javas)
+    assert all(server.monitor()["zk_version"].startswith("3.9.") for server in ensemble.javas)
     client = connect(addresses(ensemble))
     client.create("/present", ephemeral=True)
     session = client.client_id[0]

@@ -39,6 +39,12 @@ def _class_path():
     return ":".join(present + sorted(str(jar) for jar in _JARS.glob("netty-*.jar")))
 
 
+def class_path_with(folder):
+    """The class path of the ZooKeeper in this folder, with the libraries of the installed one."""
+    # Jute comes first, because the manifest of zookeeper.jar names the installed one.
+    return f"{folder}/zookeeper-jute.jar:{folder}/zookeeper.jar:{_class_path()}"
+
+
 def java_command(*arguments, properties=None, jars=(), class_path=None):
     """Runs a class with ZooKeeper's jars, and with the further `jars` of Debian's packages.
 
