@@ -65,6 +65,30 @@ import Testing
         #expect(hung.writer.failure?.reason == .inputOutput)
     }
 
+    @Test func `a batch that meets the failed sync reports the error of that sync`() async throws {
+        let hung = try await Hung()
+        let disk = hung.member.disk
+        disk.failsNextSync = true
+        // The sidecar's sync fails while the log thread is in its next batch.
+        disk.beforeWrite.withLock { hook in
+            hook = {
+                hung.release()
+                while disk.failsNextSync {}
+            }
+        }
+        hung.writer.append(records(1, 3...3), generation: 1)
+        hung.writer.stop()
+        #expect(hung.writer.failure?.reason == .inputOutput)
+    }
+
+    @Test func `inline batches count against the limit during a sync`() {
+        var lag = SidecarLag()
+        lag.noteSyncBegan(inlineBatches: SidecarLag.maxBatches)
+        #expect(lag.blocksLog)
+        lag.noteSyncEnded()
+        #expect(!lag.blocksLog)
+    }
+
     @Test(arguments: UInt64(1)...20)
     func `no more batches than the limit are above the durable watermark`(seed: UInt64) {
         var generator = SeededGenerator(seed)
@@ -72,7 +96,7 @@ import Testing
         var (written, durable, syncing) = (0, 0, 0)
         for _ in 0..<500 {
             if lag.isSyncDue || !lag.isSyncing && generator.next() % 30 == 0 {
-                lag.noteSyncBegan()
+                lag.noteSyncBegan(inlineBatches: 0)
                 syncing = written
             } else if lag.blocksLog || lag.isSyncing && generator.next() % 6 == 0 {
                 lag.noteSyncEnded()

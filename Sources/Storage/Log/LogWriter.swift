@@ -69,6 +69,8 @@ package final class LogWriter: Sendable {
     private let log: Mutex<TransactionLog>
     /// Whether the last sync took no longer than `quickSync`.
     private let wasSyncQuick = Atomic(false)
+    /// The batches of `writeInline` since the last sync of the sidecar began.
+    private let inlineBatches: Atomic<Int> = Atomic(0)
     private let committed = Atomic(Int64.min)
     private let parker: ThreadParker
     private let syncer: SidecarSyncer
@@ -133,10 +135,11 @@ package final class LogWriter: Sendable {
     ///   `onCompletion` was called. False if nothing was written. In this case, the caller must
     ///   queue the records with `append`.
     package func writeInline(_ records: [Proposal], generation: Generation) -> Bool {
-        // Only the log thread counts its batches, so it writes them while the sidecar is being synced.
+        // Only the log thread can wait for the sidecar, so it writes while the sidecar is being synced.
         guard wasSyncQuick.load(ordering: .relaxed), isIdle, !syncer.isBusy else { return false }
         let written = log.withLockIfAvailable { log in
             let wasFlushed = log.watermarkIsFlushed
+            inlineBatches.add(1, ordering: .relaxed)
             return (write(records, to: &log), wasFlushed)
         }
         guard let (result, wasFlushed) = written else { return false }
@@ -245,7 +248,7 @@ package final class LogWriter: Sendable {
                 }
                 // Other work may roll or cut the log.
                 endSidecarSync(&lag, waits: job.work != nil)
-                run(job)
+                run(job, &lag)
                 lag.noteBatch()
                 if lag.isSyncDue { beginSidecarSync(&lag) }
             }
@@ -265,13 +268,17 @@ package final class LogWriter: Sendable {
         }
     }
 
-    private func run(_ job: Job) {
+    private func run(_ job: Job, _ lag: inout SidecarLag) {
         if mailbox.withLock({ $0.failure != nil }) {
             job.then?(.failure(.dead))
         } else if let work = job.work {
             job.then?(runExclusively(work))
         } else {
             let result = log.withLock { log in write(job.records, to: &log) }
+            // The sidecar's sync has failed meanwhile. Its error says whether the disk is only full.
+            if case .failure(let error) = result, error.reason == .poisoned {
+                endSidecarSync(&lag, waits: true)
+            }
             report(result, job.records, generation: job.generation)
         }
     }
@@ -322,7 +329,7 @@ package final class LogWriter: Sendable {
     }
 
     private func beginSidecarSync(_ lag: inout SidecarLag) {
-        lag.noteSyncBegan()
+        lag.noteSyncBegan(inlineBatches: inlineBatches.exchange(0, ordering: .relaxed))
         do throws(StorageError) {
             let sync = try log.withLock { log throws(StorageError) in
                 recordCommitted(&log)

@@ -4,12 +4,16 @@ import Synchronization
 struct SidecarSync: Sendable {
     let file: any DiskFile
     let slots: Int
+
+    func perform() -> Result<SidecarSync, StorageError> {
+        Result { () throws(StorageError) in try file.sync() }.map { self }
+    }
 }
 
 /// Decides when the sidecar of a busy log is synced, and when the log must wait for that.
 ///
 /// After a power failure, damage to the batches above the durable watermark passes as a torn write.
-/// So there are never more than `maxBatches` of them.
+/// So the log thread writes no batch while there are `maxBatches` of them.
 struct SidecarLag {
     static let maxBatches: Int = 16
     /// A sync begins early, so that it is usually over before the log has to wait.
@@ -29,7 +33,11 @@ struct SidecarLag {
         batches += 1
     }
 
-    mutating func noteSyncBegan() { covered = batches }
+    /// `inlineBatches` were written by another thread since the last sync began.
+    mutating func noteSyncBegan(inlineBatches: Int) {
+        batches += inlineBatches
+        covered = batches
+    }
 
     mutating func noteSyncEnded() { batches -= covered.take() ?? 0 }
 }
@@ -87,8 +95,8 @@ final class SidecarSyncer: Sendable {
         while true {
             switch stage.withLock({ $0 }) {
             case .running(let sync, let since):
-                let result = Result { () throws(StorageError) in try sync.file.sync() }
-                stage.withLock { $0 = .over(result.map { sync }, duration: .now - since) }
+                let result = sync.perform()
+                stage.withLock { $0 = .over(result, duration: .now - since) }
                 onEnd()
             case .idle, .over:
                 _ = parker.park(milliseconds: nil)

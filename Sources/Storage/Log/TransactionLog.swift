@@ -123,12 +123,8 @@ package struct TransactionLog: ~Copyable, Sendable {
     ///
     /// - Throws: `.disk` and `.dead`.
     package mutating func flushWatermark() throws(StorageError) {
-        if isDead { throw .dead }
-        if watermarkIsFlushed { return }
-        try poisonOnError { log throws(StorageError) in
-            if log.lastSynced == log.lastAppended { try log.writeWatermark() }
-            try log.file?.sidecar.sync()
-        }
+        guard let sync = try beginWatermarkFlush() else { return }
+        try endWatermarkFlush(sync.perform())
     }
 
     /// Like `flushWatermark`, but leaves the sync to another thread. Until `endWatermarkFlush`, the log
@@ -241,12 +237,16 @@ package struct TransactionLog: ~Copyable, Sendable {
             try file.handle.resize(to: size)
             file.size = size
         }
-        let zeros = end > file.writtenEnd ? zerosAhead(of: end, size: file.size) : 0
+        var zeros = end > file.writtenEnd ? zerosAhead(of: end, size: file.size) : 0
         batch.append(contentsOf: repeatElement(0, count: zeros))
         do {
             try file.handle.write(batch, at: file.position)
         } catch  where zeros > 0 && error.isLackOfSpace {
+            // The sidecar may need the blocks that a part of the zeros has taken.
+            try file.handle.resize(to: file.position)
+            try file.handle.resize(to: file.size)
             try file.handle.write(Array(batch.dropLast(zeros)), at: file.position)
+            zeros = 0
         }
         file.position = end
         if end > file.writtenEnd { file.writtenEnd = end + zeros }
