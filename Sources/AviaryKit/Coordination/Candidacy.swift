@@ -70,7 +70,8 @@ package struct Candidacy: Sendable {
     {
         var hasWaited = false
         var hasLostCopy = false
-        var firstWait = nextWait > Self.firstWait ? Self.firstWait : nil
+        // After a frozen node, there must be time for the next one.
+        var firstWait = nextWait > Self.firstWait * 2 ? Self.firstWait : nil
         while true {
             var request = session.lease.own(request.waiting(hasWaited ? nextWait : .zero))
             request.firstWait = firstWait.take()

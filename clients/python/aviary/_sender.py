@@ -226,7 +226,8 @@ class Sender:
 
     @asynccontextmanager
     async def _permit(self, call: _Call) -> AsyncIterator[None]:
-        if call.request.wait or call.request.first_wait or call.request.urgent:
+        may_wait = call.request.wait or call.request.first_wait and not call.failures
+        if may_wait or call.request.urgent:
             yield
             return
         semaphore = (await self._connection.pools.current()).semaphore
