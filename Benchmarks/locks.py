@@ -63,18 +63,23 @@ def contend(system: System, connect: Callable[[], Locker], programs: int, second
             process.join()
 
 
-def section(bench: Bench) -> None:
-    aviary = bench.start(SecureAviary)
-    zookeeper = bench.start(ZooKeeper)
-    contests = {
+def contests(
+    bench: Bench, aviary: SecureAviary, zookeeper: ZooKeeper
+) -> dict[str, Callable[[int, float], Round]]:
+    """For each system, a round with a number of programs and of seconds."""
+    return {
         aviary.name: partial(contend, aviary, partial(aviary_locker, bench, aviary.leader_last())),
         zookeeper.name: partial(contend, zookeeper, partial(kazoo_locker, zookeeper.leader_last())),
     }
-    contests[zookeeper.name](10, bench.options.warm)
+
+
+def section(bench: Bench) -> None:
+    rounds = contests(bench, bench.start(SecureAviary), bench.start(ZooKeeper))
+    rounds[ZooKeeper.name](10, bench.options.warm)
     for programs, what in (1, "a free lock, taken and released"), (10, "hand-overs, 10 programs"):
         seconds = bench.options.seconds
         found = bench.alternate(
-            {name: partial(run, programs, seconds) for name, run in contests.items()}
+            {name: partial(run, programs, seconds) for name, run in rounds.items()}
         )
         bench.add(what, "/s", column(found, "rate"))
         bench.add(f"{what}: CPU of the nodes for each", "ms", column(found, "cpu", 1e3))

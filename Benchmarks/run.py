@@ -27,6 +27,7 @@ import traceback
 from pathlib import Path
 
 import client_port
+import delays.section
 import documents
 import fleet.section
 import gradual_failures
@@ -57,6 +58,7 @@ class Sections(Bench):
     """Each name in `FULL` is a method."""
 
     tls, fleet, idle = tls.section, fleet.section.section, idle.section
+    delays = delays.section.section
     gradual = gradual_failures.section
     sustained = sustained.section
     locks = locks.section
@@ -485,8 +487,8 @@ QUICK = ("reads", "linearizable", "writes", "transactions", "latencies", "docume
 # These use the systems that `begin` starts.
 SHARING = (*QUICK, "protocol")
 FULL = (
-    "tls", "sustained", "locks", "fleet", "idle", *SHARING, "failovers", "gradual", "million",
-    "syncs", "waits", "children", "growth", "loops", "nodes",
+    "delays", "tls", "sustained", "locks", "fleet", "idle", *SHARING, "failovers", "gradual",
+    "million", "syncs", "waits", "children", "growth", "loops", "nodes",
 )
 
 

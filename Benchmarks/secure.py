@@ -43,9 +43,9 @@ class SecureEtcd(Etcd):
 
     scheme = "https"
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, prefix: tuple[str, ...] = ()) -> None:
         self.certificates = certificates(folder.parent)
-        super().__init__(folder)
+        super().__init__(folder, prefix)
 
     def configure(self) -> list[list[str]]:
         # With --trusted-ca-file, etcd would require certificates from clients.

@@ -31,7 +31,7 @@ def section(bench: Bench) -> None:
     found = {AVIARY: steady, ETCD: [before, grpc(bench, etcd, "PUT", 30)]}
 
     what = "the client's PUT, sustained"
-    bench.add(what, "/s", column(found, "rate"), (ETCD, ">=", 1.5), headline=f"{what}: TLS, 1 GiB")
+    bench.add(what, "/s", column(found, "rate"), (ETCD, ">=", 1.5))
     bench.add_cpu(what, found)
     failures = sum(each["failures"] for each in minutes)
     bench.add("refused or failed writes", "", {AVIARY: [failures]}, (None, "<=", 0))

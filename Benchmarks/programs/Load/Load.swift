@@ -86,7 +86,8 @@ struct Load: ParsableCommand {
             {"answers": \(histogram.count), "all": \(generator.answers), "failures": \(generator.failures), \
             "seconds": \(seconds), "rate": \(Double(histogram.count) / max(seconds, 1e-9)), \
             "mean": \(histogram.mean / 1e3), "p50": \(microseconds(0.5)), \
-            "p90": \(microseconds(0.9)), "p99": \(microseconds(0.99)), \
+            "p90": \(microseconds(0.9)), "p97": \(microseconds(0.97)), \
+            "p99": \(microseconds(0.99)), \
             "p99.9": \(microseconds(0.999)), "max": \(Double(histogram.maximum) / 1e3)}
             """)
     }

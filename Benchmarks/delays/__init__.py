@@ -1,0 +1,1 @@
+"""The section with slow disks, and with a network between the members."""
