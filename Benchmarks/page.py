@@ -52,6 +52,9 @@ def paragraphs(part: str, sections: Mapping[str, Section]) -> Iterator[str]:
     if part == "summary":
         rows = [row for each in sections.values() for row in each.rows if row.headline]
         yield table(rows, is_short=True)
+        for each in sections.values():
+            if any(row.headline for row in each.rows):
+                yield from each.notes
     elif part == "conditions":
         yield from conditions(sections)
     else:

@@ -31,7 +31,9 @@ def section(bench: Bench) -> None:
     found = {AVIARY: steady, ETCD: [before, grpc(bench, etcd, "PUT", 30)]}
 
     what = "the client's PUT, sustained"
-    bench.add(what, "/s", column(found, "rate"), (ETCD, ">=", 1.5))
+    rates = column(found, "rate")
+    bench.add(what, "/s", {AVIARY: rates[AVIARY]}, headline="the client's PUT for ten minutes")
+    bench.add(f"{what}, and etcd's for 30 s before and after", "/s", rates, (ETCD, ">=", 1.5))
     bench.add_cpu(what, found)
     failures = sum(each["failures"] for each in minutes)
     bench.add("refused or failed writes", "", {AVIARY: [failures]}, (None, "<=", 0))

@@ -27,15 +27,9 @@ def many_writers(bench: Bench, systems: Sequence[Plain]) -> None:
     runs = {
         each.name: partial(bench.measure, each, each.servers, each.write(), 16) for each in systems
     }
-    what = "flushes of 4 ms: 16 writers"
-    bench.add(
-        what,
-        "/s",
-        column(bench.alternate(runs), "rate"),
-        (ETCD, ">=", 2.5),
-        (ZOOKEEPER, ">=", 1.3),
-        headline=f"{what}, no TLS; etcd through JSON",
-    )
+    rates = column(bench.alternate(runs), "rate")
+    targets = (ETCD, ">=", 2.5), (ZOOKEEPER, ">=", 1.3)
+    bench.add("flushes of 4 ms: 16 writers", "/s", rates, *targets)
 
 
 def secure_writers(bench: Bench, aviary: SecureAviary, etcd: SecureEtcd) -> None:
@@ -44,8 +38,8 @@ def secure_writers(bench: Bench, aviary: SecureAviary, etcd: SecureEtcd) -> None
         AVIARY: partial(tls.wrk, bench, aviary, "PUT", seconds),
         ETCD: partial(tls.grpc, bench, etcd, "PUT", seconds),
     }
-    what = "flushes of 4 ms: the client's PUT with TLS"
-    bench.add(what, "/s", column(bench.alternate(runs), "rate"), headline=what)
+    what = "flushes of 4 ms: the client's PUT"
+    bench.add(what, "/s", column(bench.alternate(runs), "rate"))
 
 
 def large_writes(bench: Bench, systems: Sequence[Plain], disks: SlowDisks) -> None:
@@ -73,7 +67,7 @@ def one_writer(bench: Bench, systems: Sequence[Plain]) -> None:
     what = "flushes of 8 ms: one writer"
     bench.add(f"{what}, p50", "ms", column(found, "p50", 1e-3))
     slowest = column(found, "p97", 1e-3)
-    bench.add(f"{what}, p97", "ms", slowest, (ZOOKEEPER, "<=", 1.1), headline=f"{what}, p97")
+    bench.add(f"{what}, p97", "ms", slowest, (ZOOKEEPER, "<=", 1.1))
 
 
 def hand_overs(bench: Bench, aviary: SecureAviary, zookeeper: ZooKeeper) -> None:
@@ -81,7 +75,7 @@ def hand_overs(bench: Bench, aviary: SecureAviary, zookeeper: ZooKeeper) -> None
     runs = {name: partial(run, 10, bench.options.seconds) for name, run in contests.items()}
     what = "flushes of 2 ms: hand-overs of a lock among 10 Python programs"
     rates = column(bench.alternate(runs), "rate")
-    bench.add(what, "/s", rates, (ZOOKEEPER, ">=", 0.75), headline=what)
+    bench.add(what, "/s", rates, (ZOOKEEPER, ">=", 0.75))
 
 
 def warm_up(bench: Bench, system: Plain) -> None:

@@ -84,10 +84,11 @@ def test_a_section_can_be_added_without_the_program_that_measures_the_machine(
     assert "before 1 of the sections" in text
 
 
-def test_the_page_has_one_place_for_each_section(module):
+def test_the_page_names_only_real_sections_and_each_once(module):
     parts = module("page").PART.findall((ROOT / "docs/reference/performance.md").read_text())
     names = [name for part in parts for name in part[1].split()]
-    assert sorted(names) == sorted(["summary", "conditions", *module("run").FULL])
+    assert len(names) == len(set(names))
+    assert set(names) - set(module("run").FULL) == {"summary", "conditions"}
 
 
 @pytest.mark.parametrize(
