@@ -70,8 +70,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/clients.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','c','o','m','m','a','n','d','s','.','m','d','\n',
 #embed "../../docs/reference/commands.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','d','a','s','h','b','o','a','r','d','.','m','d','\n',
-#embed "../../docs/reference/dashboard.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','d','a','t','a','-','d','i','r','e','c','t','o','r','y','.','m','d','\n',
 #embed "../../docs/reference/data-directory.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','d','o','c','u','m','e','n','t','s','.','m','d','\n',
@@ -82,8 +80,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/generated-clients.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','g','l','o','s','s','a','r','y','.','m','d','\n',
 #embed "../../docs/reference/glossary.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','i','s','t','o','r','y','.','m','d','\n',
-#embed "../../docs/reference/history.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','.','m','d','\n',
 #embed "../../docs/reference/http.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','/','a','c','c','e','s','s','.','m','d','\n',
@@ -128,8 +124,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/special-cases.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','v','a','l','u','e','s','.','m','d','\n',
 #embed "../../docs/reference/values.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','w','a','t','c','h','e','s','.','m','d','\n',
-#embed "../../docs/reference/watches.md" suffix(,)
 '\f','c','l','i','e','n','t','s','/','j','a','v','a','s','c','r','i','p','t','/','R','E','A','D','M','E','.','m','d','\n',
 #embed "../../clients/javascript/README.md" suffix(,)
 '\f','c','l','i','e','n','t','s','/','p','y','t','h','o','n','/','R','E','A','D','M','E','.','m','d','\n',

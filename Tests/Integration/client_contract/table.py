@@ -1,4 +1,4 @@
-"""What every client does after each answer, silence and pause: docs/reference/clients.md.
+"""What every client does after each answer, silence and pause: docs/guides/clients.md.
 
 Each address of a row is a script in front of one real node. `a>b` acts as `a` once,
 and as `b` from then on.

@@ -12,8 +12,7 @@ from harness.client import znode
 def through(proxy, page):
     def readdressed(block):
         text = re.sub(r"http://127\.0\.0\.1:(718[\w$]+|\$\(\(.*?\)\))", proxy.url, block.text)
-        # A write with a login has an author, and one with a key has more operations in its cursor.
-        text = text.replace('"author":null', '"author":"alice"')
+        # A write with a key has more operations in its cursor.
         text = re.sub(r"(?<=[0-9a-f]{16}\.)\d+(?=\.[0-9a-f]{8})", "…", text)
         return dataclasses.replace(block, text=text)
 
@@ -26,7 +25,7 @@ def through(proxy, page):
         pytest.param("docs/guides/start.md"),
         pytest.param("docs/guides/watches.md", marks=pytest.mark.long),
         pytest.param("docs/guides/locks.md", marks=pytest.mark.long),
-        pytest.param("docs/reference/history.md", marks=pytest.mark.long),
+        pytest.param("docs/reference/http/events.md", marks=pytest.mark.long),
     ],
 )
 def test_a_page_gives_its_results(ensemble, proxy, tmp_path, monkeypatch, page):

@@ -150,10 +150,9 @@ def test_the_clients_with_tls_and_a_token(make_ensemble, use, tmp_path, monkeypa
     assert subprocess.check_output(python, cwd=tmp_path, text=True, timeout=60) == "blue\n"
 
 
-@pytest.mark.parametrize("page", [WATCHES, "docs/reference/watches.md"])
-def test_the_pages_about_watches_and_retries(make_ensemble, tmp_path, page):
+def test_the_page_about_watches_and_retries(make_ensemble, tmp_path):
     ensemble = make_ensemble().wait_sessions()
-    documents.run(ensemble, documents.blocks(page, language="console"), tmp_path)
+    documents.run(ensemble, documents.blocks(WATCHES, language="console"), tmp_path)
 
 
 def test_the_retries_work_right_after_the_start(make_ensemble, tmp_path):
@@ -166,7 +165,7 @@ def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
     ensemble = make_ensemble().wait_announced().wait_sessions()
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
     monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
-    for page in (HISTORY, "docs/reference/history.md", "docs/guides/secrets.md"):
+    for page in (HISTORY, "docs/guides/secrets.md"):
         documents.run(ensemble, documents.blocks(page, language="console"), tmp_path)
         ensemble[1].http.delete("/v1/znodes/app?recursive=true").expect(204, 404)
 
