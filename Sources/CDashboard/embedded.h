@@ -120,8 +120,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/settings.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','s','i','g','n','-','i','n','.','m','d','\n',
 #embed "../../docs/reference/sign-in.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','s','p','e','c','i','a','l','-','c','a','s','e','s','.','m','d','\n',
-#embed "../../docs/reference/special-cases.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','v','a','l','u','e','s','.','m','d','\n',
 #embed "../../docs/reference/values.md" suffix(,)
 '\f','c','l','i','e','n','t','s','/','j','a','v','a','s','c','r','i','p','t','/','R','E','A','D','M','E','.','m','d','\n',

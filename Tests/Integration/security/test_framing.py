@@ -1,4 +1,4 @@
-"""Requests that libmicrohttpd refuses itself. See docs/reference/special-cases.md."""
+"""Requests that libmicrohttpd refuses itself. See docs/reference/http.md."""
 
 import http.client
 import io
