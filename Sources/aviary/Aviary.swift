@@ -118,7 +118,9 @@ enum Program {
         } catch {
             let (status, message) = (Aviary.exitCode(for: error), Aviary.fullMessage(for: error))
             if status.isSuccess, message.hasPrefix("OVERVIEW:") {
-                return print(formatted(help: message))
+                let unwrapped = Aviary.fullMessage(for: error, columns: 10_000)
+                let help = HelpLayout.joiningExamples(in: message, unwrapped: unwrapped)
+                return print(formatted(help: help))
             }
             if status.isSuccess || message.isEmpty { Aviary.exit(withError: error) }
             let wantsTTL = arguments.first == "set" && message.contains("Unknown option '--ttl'")

@@ -24,6 +24,14 @@ import Testing
                 + end)
     }
 
+    @Test func `examples are joined, and other lines stay wrapped`() {
+        let help = HelpLayout.joiningExamples(
+            in: "Some\nprose.\n\n  aviary\nget /a\n\nUSAGE: get\n  --own Its\n        help.\n",
+            unwrapped: "Some prose.\n\n  aviary get /a\n\nUSAGE: get\n  --own Its help.\n")
+        #expect(
+            help == "Some\nprose.\n\n  aviary get /a\n\nUSAGE: get\n  --own Its\n        help.\n")
+    }
+
     @Test(arguments: [("put", "set"), ("member", "members"), ("gte", "get"), ("xyzzy", nil)])
     func `an unknown command gets one guess`(word: String, guess: Substring?) {
         let message = UnknownCommand.message(for: word, commands: ["set", "get", "members"])

@@ -29,6 +29,23 @@ enum HelpLayout {
         return (lines + [""] + discussion.dropFirst()).joined(separator: "\n")
     }
 
+    /// Joins the indented lines of the discussion that ArgumentParser has wrapped. They are examples,
+    /// and must stay whole to be pasted.
+    ///
+    /// ArgumentParser wraps a discussion by replacing spaces with line breaks. So each line has the
+    /// same offset in `help` as in `unwrapped`, which is the same help for a very wide terminal.
+    static func joiningExamples(in help: String, unwrapped: String) -> String {
+        var rest = help[...]
+        var lines: [Substring] = []
+        for line in unwrapped.split(separator: "\n", omittingEmptySubsequences: false) {
+            if line.hasPrefix("USAGE:") || line.hasPrefix("SETTINGS:") { break }
+            lines.append(line.hasPrefix("  ") ? line : rest.prefix(line.count))
+            rest = rest.dropFirst(line.count + 1)
+        }
+        lines.append(rest)
+        return lines.joined(separator: "\n")
+    }
+
     /// Moves the long sections of a command's help to its end. Unless `isComplete`, one line stands for each.
     static func arranged(_ help: String, isComplete: Bool) -> String {
         var paragraphs = help.split(separator: "\n\n").map {
