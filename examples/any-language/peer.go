@@ -40,6 +40,7 @@ type headers map[string]string
 type response struct {
 	ID, Token string
 	TimeoutMs int
+	Position  int // Missing, so 0, if the entry leads.
 	Children  []struct{ Name, Text string }
 
 	status int
@@ -97,15 +98,10 @@ func participate(ctx context.Context, session response, own headers, name, addre
 	if request(ctx, "PUT", registration, address, own).status/100 != 2 {
 		return
 	}
-	candidacy, _ := json.Marshal(map[string]string{"value": address}) // Strings cannot fail.
-	entry := response{status: 202}
-	for entry.status == 202 {
-		entry = request(ctx, "POST", "/elections"+election+"?wait=5s", string(candidacy), own)
-	}
-	if entry.status == 201 && ctx.Err() == nil {
+	if entry := campaign(ctx, own, address); entry.status == 201 && ctx.Err() == nil {
 		go func() {
 			defer stepDown() // An administrator can delete the entry.
-			check := "/elections" + election + "/" + entry.Token
+			check := entryPath(entry)
 			for sleep(ctx, 2*time.Second) && request(ctx, "GET", check, "", nil).status == 200 {
 			}
 		}()
@@ -113,6 +109,25 @@ func participate(ctx context.Context, session response, own headers, name, addre
 		lead(ctx, name, election+";"+entry.Token)
 		log.Print("stepped down")
 	}
+}
+
+// campaign waits for this copy's turn. The response has the status 201 if the turn has come.
+func campaign(ctx context.Context, own headers, address string) response {
+	candidacy, _ := json.Marshal(map[string]string{"value": address}) // Strings cannot fail.
+	for {
+		entry := request(ctx, "POST", "/elections"+election, string(candidacy), own)
+		if entry.status != 202 {
+			return entry
+		}
+		// Each POST is a write, so wait with GET. Then confirm the turn with a POST, because
+		// request may have lost the response to an earlier one.
+		for request(ctx, "GET", entryPath(entry)+"&wait=5s", "", nil).Position > 0 {
+		}
+	}
+}
+
+func entryPath(entry response) string {
+	return "/elections" + election + "/" + entry.Token + "?consistency=linearizable"
 }
 
 // lead does the leader's work. It must return as soon as ctx ends.

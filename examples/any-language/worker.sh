@@ -41,6 +41,21 @@ request() {
     return 1
 }
 
+# Waits for the lock, and sets entry. Fails if the session has ended, or no node answers.
+take_lock() {
+    while request "$(clock 60)" POST "/locks$lock" '' "$session" && [[ $status == 20[12] ]]; do
+        entry=$(jq -r .token <<<"$body")
+        [[ $status == 201 ]] && return 0
+        # Each POST is a write, so wait with GET, which also renews the session. Then confirm the
+        # turn with a POST, because `request` may have lost the response to an earlier one.
+        while [[ $status == 20[02] && $(jq .position <<<"$body") != null ]]; do
+            request "$(clock 60)" GET "/locks$lock/$entry?consistency=linearizable&wait=5s" '' \
+                "$session" || return
+        done
+    done
+    return 1
+}
+
 # Follows the configuration and runs the job, until a write fails or the main process is gone.
 work() {
     local tag='"0"' config='/znodes/app/config?raw&consistency=linearizable&wait=5s' result
@@ -80,12 +95,9 @@ trap 'exit 130' INT
 while true; do
     request "$(clock 60)" POST /sessions '{"timeout":"20s"}' || continue
     (($(jq .timeoutMs <<<"$body") >= 20000)) || fail "the ensemble grants no session of 20 s"
-    id=$(jq -r .id <<<"$body") session="Aviary-Session: $(jq -r .token <<<"$body")" status=202
-    while [[ $status == 202 ]]; do
-        request "$(clock 60)" POST "/locks$lock?wait=5s" '' "$session" || status=none
-    done
-    if [[ $status == 201 ]]; then
-        entry=$(jq -r .token <<<"$body") deadline=$(clock 12)
+    id=$(jq -r .id <<<"$body") session="Aviary-Session: $(jq -r .token <<<"$body")"
+    if take_lock; then
+        deadline=$(clock 12)
         while request "$deadline" POST "/sessions/$id/keepalive" '' "$session" &&
             [[ $status == 200 ]]; do
             # The session lasts 20 s from `sent`. Noticing the deadline and stopping take up to 7 s.

@@ -146,6 +146,44 @@ def test_a_program_starts_over_without_its_entry_or_session(
         until(lambda n=before: len(copy.stored()) > n, "it works again")
 
 
+@pytest.mark.long
+def test_a_standby_writes_nothing_and_keeps_its_place(make_ensemble, tmp_path, cleanup):
+    """The response to each program's first POST is lost. They wait longer than a session lasts."""
+    node = make_ensemble(("aviary",)).wait_sessions()[1]
+    http = node.http
+    http.put(znode("/app/config", parents=True), "blue").expect(201)
+    session = http.post("/v1/sessions", '{"timeout":"10m"}').expect(201).json
+    own = {"Aviary-Session": session["token"]}
+    standbys = {}
+    for language, resource, path in (
+        (Bash, "locks", "/app/jobs/deploy"),
+        (Go, "elections", "/app/leader"),
+    ):
+        http.post(f"/v1/locks{path}", **own).expect(201)
+        pair, lost = Pair(language, tmp_path), f"POST /v1/{resource}".encode()
+        copy = Copy(pair.name, pair.command(pair.name), tmp_path, [node.seat.http], {}, lost)
+        cleanup.callback(copy.close)
+        standbys[f"/v1/locks{path}"] = copy
+
+    def waiting():
+        watchers = http.get("/v1/watchers").json["watchers"]
+        return {watcher["kind"] for watcher in watchers} >= {"lock", "election"}
+
+    until(waiting, "both wait")
+    before = http.get(znode("/app/config")).headers["Aviary-Zxid"]
+    queues = [http.get(lock).json["queue"] for lock in standbys]
+    assert [len(queue) for queue in queues] == [1, 1]
+    time.sleep(SESSION_SECONDS + 6)
+    assert http.get(znode("/app/config")).headers["Aviary-Zxid"] == before
+    assert not any(copy.holds() for copy in standbys.values())
+
+    http.delete(f"/v1/sessions/{session['id']}", **own).expect(204)
+    for (lock, copy), queue in zip(standbys.items(), queues, strict=True):
+        until(copy.stored, f"{copy.name} takes over", timeout=10)
+        assert http.get(lock).json["holders"] == queue
+        assert copy.links[0].unanswered is None
+
+
 def change_configurations(members, roots, stopped):
     """Gives the bash programs work, through whichever node can write."""
     for number, node in enumerate(itertools.cycle(members)):
