@@ -17,7 +17,7 @@ info:
     and 505, and 413 and 415 for an operation without a body. These answers are problems too.
 
     A read can wait for a change (`Prefer: wait=30` or `?wait=30s`, at most `http.wait.max`). The
-    request is then held until the response differs from what the client already has. The response
+    request then waits until the response differs from what the client already has. The response
     describes the state at the end of the wait. It has the header `Preference-Applied`, and no cache
     stores it. A request without a wait, or without a condition to wait for, is answered at once.
   license:
@@ -80,10 +80,10 @@ paths:
         The response is JSON. With `raw` or `Accept: application/octet-stream` it is the value alone,
         and the stat is in the headers `Aviary-Stat-*`.
 
-        With a wait and `If-None-Match`, the request is held until the tag changes. If the wait ends
+        With a wait and `If-None-Match`, the request waits until the tag changes. If the wait ends
         first, the response is 304. If the znode does not exist, or is deleted meanwhile, the response
-        is 404 at once, with `ETag: "0"`. With this tag and a wait, the request is held until the
-        znode exists. With a wait and `until`, the request is held until the znode exists or is
+        is 404 at once, with `ETag: "0"`. With this tag and a wait, the request waits until the
+        znode exists. With a wait and `until`, the request waits until the znode exists or is
         deleted. When this happens or the wait ends, the response is the current state: 200 or 404.
 
         With `at`, the response is the znode as it was at that moment, with its stat, or 404 if it did
@@ -326,7 +326,7 @@ paths:
       operationId: readChildren
       summary: The names of a znode's children, sorted by their bytes.
       description: |
-        With a wait and `If-None-Match`, the request is held until the tag changes. With `include`, the
+        With a wait and `If-None-Match`, the request waits until the tag changes. With `include`, the
         tag also covers the data or stats of the listed children. With `include` and `at`, there is
         no tag.
 
@@ -399,7 +399,7 @@ paths:
       summary: One exact state of a subtree, as one JSON object.
       description: |
         The `ETag` is the same on all nodes, and changes with any name or value. With a wait and
-        `If-None-Match`, the request is held until then. Ephemerals are included, also the entries
+        `If-None-Match`, the request waits until then. Ephemerals are included, also the entries
         of locks and elections. The system's znodes are not.
 
         With one tag in `If-None-Match`, and `application/merge-patch+json` in `Accept`, the response may
@@ -746,7 +746,7 @@ paths:
       summary: A znode's access control list.
       description: |
         Requires the permission `read` or `admin`. Without `admin`, password digests are not shown.
-        With a wait and `If-None-Match`, the request is held until the tag changes.
+        With a wait and `If-None-Match`, the request waits until the tag changes.
       parameters:
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'
@@ -1104,7 +1104,7 @@ paths:
         znode still exists, its current ACL allows this too. Events of `/aviary` and `/zookeeper`
         are left out if `path` is above them.
 
-        As JSON (the default), the request is answered at once. With a wait, it is held until there
+        As JSON (the default), the request is answered at once. With a wait, it stays open until there
         is an event. If the wait ends without one, the response is 200 without events, and `next` has
         advanced.
         The events of one transaction are never split between two answers, so there may be more than
@@ -1994,13 +1994,13 @@ paths:
       operationId: replaceSecret
       summary: Replaces the ensemble's secret; for administrators.
       description: |
-        The secret signs session tokens and the requests between members. The earlier secret stays
-        valid until the next call, so open sessions continue.
+        The ensemble's secret signs the secrets of sessions, and the requests between members. The
+        earlier one stays valid until the next call, so open sessions continue.
       security: [{}, {admin: []}]
       parameters:
         - name: revoke
           in: query
-          description: Makes the earlier secret invalid at once. All session tokens stop working.
+          description: Makes the earlier secret invalid at once. The secrets of all sessions stop working.
           schema: {type: boolean}
       responses:
         '204':
@@ -3199,7 +3199,7 @@ paths:
                   id: {$ref: '#/components/schemas/SessionID'}
                   token:
                     type: string
-                    description: The value for the header `Aviary-Session`, on any node.
+                    description: The session's secret. Send it in the header `Aviary-Session`, to any node.
                   timeoutMs: {type: integer, format: int32}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -3292,7 +3292,7 @@ paths:
         This is an ordinary read, which may be stale. But if the session in `Aviary-Session` is among
         the `holders`, the node confirms that with a quorum first, as for a read of the entry.
 
-        With a wait and `If-None-Match`, the request is held until the tag changes. The response is
+        With a wait and `If-None-Match`, the request waits until the tag changes. The response is
         404 until a client has requested the lock for the first time.
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -3334,9 +3334,10 @@ paths:
       description: |
         The lock is for the session in `Aviary-Session`, and is released when that session ends. If
         the session gets the lock at once or within the wait, the response is 201. Otherwise the
-        answer is 202, and the session keeps its entry in the queue. To continue waiting, send the
-        same request again, to any node. If a client disconnects before it gets its first response,
-        the node deletes the entry. After a response 201 or 202, the entry stays, even if the client
+        answer is 202, and the session keeps its entry in the queue. To continue waiting, read the
+        entry with a wait. The same request may also be sent again, to any node, but is a write.
+        If a client disconnects before it gets its first response, the node deletes the entry. After
+        a response 201 or 202, the entry stays, even if the client
         disconnects during a later request. So a client that no longer wants the lock must delete
         its entry. If the entry is deleted while a request waits, the response to this request is 404
         `no-node`.
@@ -3484,7 +3485,7 @@ paths:
         This is an ordinary read, which may be stale. But if the session in `Aviary-Session` is the
         `leader`, the node confirms that with a quorum first, as for a read of the entry.
 
-        With a wait and `If-None-Match`, the request is held until the tag changes. The response is
+        With a wait and `If-None-Match`, the request waits until the tag changes. The response is
         404 until the election has had its first candidate.
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -3526,7 +3527,8 @@ paths:
       description: |
         The candidate is the session in `Aviary-Session`. It is removed when that session ends. If
         it is elected at once or within the wait, the response is 201. Otherwise the response is 202,
-        and it remains a candidate. To continue waiting, send the same request again, to any node.
+        and it remains a candidate. To continue waiting, read the entry with a wait. The same
+        request may also be sent again, to any node, but is a write.
         If a client disconnects before it gets its first response, it is no longer a candidate. After
         a response 201 or 202 it remains a candidate, even if it disconnects during a later request.
         So a client that no longer wants to be a candidate must delete its entry. If the entry is
@@ -3666,7 +3668,7 @@ paths:
       summary: The ensemble as this node sees it. Works without a quorum.
       description: |
         The `ETag` changes with `condition`, and stays the same if only zxids, lags or times change. With a wait and
-        `If-None-Match`, the request is held until the tag changes. With `Accept:
+        `If-None-Match`, the request waits until the tag changes. With `Accept:
         text/event-stream`, the response is a stream of messages. Each message `cluster` contains the
         whole object. The node sends it at once, then whenever the tag changes, and at least once a
         second. `bye` means that the node is stopping.
@@ -4166,7 +4168,7 @@ components:
       name: Aviary-Session
       in: header
       description: |
-        The token of a session. A request renews the session; a held request does so as long as the
+        A session's secret. A request renews the session; a waiting request does so as long as the
         client's machine responds. Writes belong to this session. If writes of one session are sent
         through several nodes at the same time, some may be refused with `session-moved`. They were
         not applied, and can be sent again.
@@ -4175,12 +4177,12 @@ components:
       name: Aviary-Session
       in: header
       required: true
-      description: The token of the session that gets the entry. The request renews this session.
+      description: The secret of the session that gets the entry. The request renews this session.
       schema: {type: string}
     ownSession:
       name: Aviary-Session
       in: header
-      description: The token of this session, or of this entry's session. Only administrators may leave it out.
+      description: The secret of this session, or of this entry's session. Only administrators may leave it out.
       schema: {type: string}
       x-required-below-role: admin
     at:
@@ -4324,14 +4326,14 @@ components:
       name: wait
       in: query
       description: |
-        How long the request may be held, at most `http.wait.max`. If this parameter is set, the
+        How long the request may wait, at most `http.wait.max`. If this parameter is set, the
         wait in `Prefer` is ignored.
       schema: {$ref: '#/components/schemas/Duration'}
     preferWait:
       name: Prefer
       in: header
       description: >-
-        `wait=30`: how long the request may be held (RFC 7240). Durations such as `500ms` work too.
+        `wait=30`: how long the request may wait (RFC 7240). Durations such as `500ms` work too.
       schema: {type: string, examples: [wait=30]}
     until:
       name: until
@@ -4342,9 +4344,9 @@ components:
       name: Aviary-Fence
       in: header
       description: |
-        `<lock path, percent-encoded>;<token>`: if this entry does not hold the lock, the response is
-        412 `fence-lost`. The transaction of the write also checks that the entry's znode still
-        exists.
+        A fence, `<lock path, percent-encoded>;<entry's name>`. If this entry does not hold the lock,
+        the response is 412 `fence-lost`. The transaction of the write also checks that the entry's
+        znode still exists.
       schema: {type: string, pattern: '^/[^;]*;.+$'}
       examples:
         lock: {value: '/app/jobs/nightly;11a4d23a4da1d3d2b8407ae7f8505623__lock__0000000000'}
@@ -4352,7 +4354,7 @@ components:
       name: token
       in: path
       required: true
-      description: The `token` of the entry, from the response that created it.
+      description: The entry's name, which is the member `token` of the response that created it.
       schema: {$ref: '#/components/schemas/EntryToken'}
     verbose:
       name: verbose
@@ -5231,7 +5233,7 @@ components:
       required: [kind, paths, scope, since, address, session]
       properties:
         kind:
-          description: The resource of a held request, or the form of a stream.
+          description: The resource of a waiting request, or the form of a stream.
           enum: [znode, children, acl, lock, election, cluster, events, stream, lines]
         paths:
           type: array
@@ -5262,9 +5264,9 @@ components:
         token: {$ref: '#/components/schemas/EntryToken'}
         zxid:
           description: |
-            The zxid at which the entry was created. Each new holder has a higher zxid. So send it
-            with requests to other systems. They can remember the highest zxid, and refuse requests
-            with a lower one.
+            The entry's fencing number: the zxid at which it was created. Each new holder has a
+            higher one. So send it with requests to other systems. They can remember the highest
+            number, and refuse requests with a lower one.
           $ref: '#/components/schemas/Zxid'
         position:
           type: integer
@@ -5333,6 +5335,7 @@ components:
           oneOf: [{type: 'null'}, {type: string, pattern: '^[0-9a-f]{16}$'}]
         sha256: {type: string, pattern: '^[0-9a-f]{64}$', description: The SHA-256 of the file.}
     Role:
+      description: A node with the role `looking` is electing. It has no leader.
       enum: [leader, follower, observer, looking, down]
     Phase:
       enum: [election, discovery, synchronization, broadcast]
@@ -5351,8 +5354,8 @@ components:
           than a second.
         - `clock-skew`: the wall clock differs by more than a second from the clocks of at least
           half of the members.
-        - `held`: the node is excluded from the ensemble until an administrator decides.
-        - `lost-data`: the node may lack writes that it has acknowledged. It looks for a leader that
+        - `held`: the node takes no part in the ensemble until an administrator decides.
+        - `lost-data`: the node may lack writes that it has acknowledged. It waits for a leader that
           can send its whole state.
         - `stranger`: a configured server has the data of another ensemble.
         - `digest-differs`: the state differs from another member's state at the same zxid, and this
@@ -5572,8 +5575,8 @@ components:
       properties:
         state:
           description: >-
-            `repairing`: the node is looking for a leader, or synchronizing with one. `held`: it is
-            excluded from the ensemble until an administrator decides. `stranded`: it has had no
+            `repairing`: the node is electing, or synchronizing with a leader. `held`: it takes no
+            part in the ensemble until an administrator decides. `stranded`: it has had no
             quorum for a while, or has left the ensemble because its disk is full (cause
             `no-space`).
           type: string

@@ -42,8 +42,8 @@ package final class ProblemCode: Equatable, Sendable {
         or a character that ZooKeeper refuses.
         """)
     package static let badSession = ProblemCode(
-        "bad-session", 400, "Bad session token",
-        "The value of Aviary-Session is not a session token.")
+        "bad-session", 400, "Bad session secret",
+        "The value of Aviary-Session is not a session's secret.")
     package static let badACL = ProblemCode(
         "bad-acl", 400, "Bad access control list",
         """

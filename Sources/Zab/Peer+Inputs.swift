@@ -175,7 +175,7 @@ extension Peer {
             let isSameRound = notification.electionEpoch == logicalClock
             withLearner { learner, _ throws(RoleEnded) in
                 guard learner.leader == sender, learner.epoch == nil else { return }
-                var ending = RoleEnded("server \(sender) looks for a leader again")
+                var ending = RoleEnded("server \(sender) is electing again")
                 ending.isPartOfElection = isSameRound
                 throw ending
             }

@@ -11,7 +11,7 @@ import { download } from './transfer.js'
 const levels = { healthy: 'good', repairing: 'warning', stranded: 'critical', held: 'critical', down: 'critical', foreign: 'critical', unknown: 'warning' }
 
 const causes = {
-  electing: 'The node looks for a leader.',
+  electing: 'The node is electing: it has no leader yet.',
   synchronizing: 'The node gets the writes that it has missed.',
   empty: 'The node has no data, and waits for a leader that sends them.',
   'lost-data': 'The node has lost a part of its data, and waits for a leader that sends them.',
@@ -21,6 +21,8 @@ const causes = {
   'other-name': 'The node’s data do not belong to the configured cluster.id.',
   'would-lose': 'The node has committed writes that the others do not have. To join them, it would have to discard these writes.',
 }
+
+const labelOf = ({ state, cause }) => state !== 'stranded' ? state : cause === 'no-space' ? 'disk full' : 'electing'
 
 export function showRecovery(main, signal) {
   const cards = state.cluster.members.map(({ id }) => nodeCard(id, signal))
@@ -57,7 +59,7 @@ function reportedStatus(id) {
   if (id === state.nodeID) return state.cluster.recovery
   const { role, phase, up, foreign, alarms } = member
   if (role === 'down' && !up) return { state: 'down', cause: `The node does not answer node ${state.nodeID}.` }
-  if (alarms.includes('held')) return { state: 'held', cause: 'The node is excluded, because joining would discard data.' }
+  if (alarms.includes('held')) return { state: 'held', cause: 'The node is held, because joining would discard data.' }
   if (foreign) return { state: 'foreign', cause: 'other-ensemble' }
   if (role === 'down') return { state: 'unknown', cause: `The node runs, but has not told its state to node ${state.nodeID}.` }
   if (role !== 'looking') return (phase ?? 'broadcast') === 'broadcast' ? { state: 'healthy' } : { state: 'repairing', cause: 'synchronizing' }
@@ -104,7 +106,7 @@ function nodeView(id, details) {
   const held = state.cluster.members.find(member => member.id !== id && member.alarms.includes('held'))
   const takesPart = 'The node takes part in the ensemble.' + (held ? ` It may lack writes that only node ${held.id} has.` : '')
   const view = [
-    h('header', h('h2', `Node ${id}`), h(`span.pill.${levels[status.state]}`, { 'data-state': status.state }, status.state)),
+    h('header', h('h2', `Node ${id}`), h(`span.pill.${levels[status.state]}`, { 'data-state': status.state }, labelOf(status))),
     h('p', causes[status.cause] ?? status.cause ?? takesPart, received && ` It has received ${size(received)}.`),
   ]
   if (status.state !== 'held') return view

@@ -36,6 +36,13 @@ struct RecoveryCommand: AdministrativeCommand {
         let client: EnsembleClient
         let id: String
         let state: String
+        let cause: String
+
+        /// The state in the words of `aviary status`.
+        var label: String {
+            guard state == "stranded" else { return state }
+            return cause == "no-space" ? "disk full" : "electing"
+        }
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
@@ -61,7 +68,7 @@ struct RecoveryCommand: AdministrativeCommand {
     private func list(_ nodes: [AskedNode]) async throws(AviaryError) {
         if !format.json {
             output(
-                table: [["NODE", "STATE"]] + nodes.map { ["\($0.client.endpoints[0])", $0.state] })
+                table: [["NODE", "STATE"]] + nodes.map { ["\($0.client.endpoints[0])", $0.label] })
         }
         for node in nodes where node.state == "held" { _ = try await showReport(of: node.client) }
         let referrals = try await referrals(beyond: nodes)
@@ -128,10 +135,11 @@ struct RecoveryCommand: AdministrativeCommand {
                 do {
                     let answer = try await node.send(
                         Request(.GET, "/v1/recovery"), within: .seconds(1))
-                    let state = try answer.json()[cell: "state"]
+                    let health = try answer.json()
                     found.append(
                         AskedNode(
-                            client: node, id: answer.header("Aviary-Node") ?? "", state: state))
+                            client: node, id: answer.header("Aviary-Node") ?? "",
+                            state: health[cell: "state"], cause: health[cell: "cause"]))
                     break
                 } catch {
                     guard token == tokens.last else { continue }

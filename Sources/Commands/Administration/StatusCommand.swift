@@ -100,13 +100,9 @@ struct StatusCommand: AdministrativeCommand {
             "NODE", "ROLE", "ADDRESS", "ZXID", "LAG", "READS/S", "WRITES/S", "DISK FREE", "VERSION",
         ]
         let rows = cluster[all: "members"].map { member in
-            let phase = member["phase"]?.string.flatMap { $0 == "broadcast" ? nil : " (\($0))" }
-            let behind = member["behind"] == .bool(true) ? " (behind)" : ""
             let traffic = member["traffic"] ?? .null
-            let isHeld = member[all: "alarms"].contains { $0.string == "held" }
-            let role = member["foreign"] == .bool(true) ? "foreign" : member[cell: "role"]
             return [
-                member[cell: "id"], isHeld ? "held" : role + (phase ?? behind),
+                member[cell: "id"], StatusText.role(of: member),
                 member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
                 StatusText.rate(traffic["readsPerSecond"], failed: traffic["failedReadsPerSecond"]),
                 StatusText.rate(

@@ -19,6 +19,16 @@ enum StatusText {
         return "Node \(cluster[cell: "leader"]) leads; \(failures)."
     }
 
+    /// A member's role, and what keeps it from serving.
+    static func role(of member: JSONValue) -> String {
+        if member[all: "alarms"].contains(where: { $0.string == "held" }) { return "held" }
+        let isForeign = member["foreign"] == .bool(true)
+        if member[cell: "role"] == "looking" { return isForeign ? "foreign" : "electing" }
+        let role = isForeign ? "foreign" : member[cell: "role"]
+        if let phase = member["phase"]?.string, phase != "broadcast" { return "\(role) (\(phase))" }
+        return member["behind"] == .bool(true) ? "\(role) (behind)" : role
+    }
+
     /// The requests that have succeeded, and beside them those that have failed.
     static func rate(_ answered: JSONValue?, failed: JSONValue?) -> String {
         guard let answered = answered?.integer else { return "-" }

@@ -25,7 +25,7 @@ struct Fence: Equatable, Sendable {
         guard let value = values.first else { return nil }
         let malformed = Problem(
             .badRequest,
-            "Aviary-Fence must be a percent-encoded lock path, a semicolon and a token.")
+            "Aviary-Fence must be a percent-encoded lock path, a semicolon and an entry's name.")
         guard values.count == 1, let split = value.lastIndex(of: UInt8(ascii: ";")),
             let lock = PercentEncoding.decode(trimmed(value[..<split]), plusIsSpace: false)
         else { throw malformed }

@@ -27,8 +27,9 @@ struct HealthResource: Sendable {
         guard try call.query.flag("verbose") else {
             guard status.isSynchronized else {
                 let phase = status.protocolStatus.phase.rawValue
-                throw Problem(
-                    .electing, "The node is not ready: \(status.role.rawValue), in \(phase).")
+                let state =
+                    status.role == .looking ? "electing" : "\(status.role.rawValue), in \(phase)"
+                throw Problem(.electing, "The node is not ready: \(state).")
             }
             guard !replication.isLeftBehind else {
                 let lag = replication.lag.milliseconds

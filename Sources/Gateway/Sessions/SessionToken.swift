@@ -77,7 +77,7 @@ extension NodeInterface {
     func sessionKey() throws(Problem) -> [UInt8] {
         guard let key = served.secrets.first else {
             throw Problem(
-                .electing, "No Aviary node has created the key for session tokens yet.")
+                .electing, "No Aviary node has created the key for sessions' secrets yet.")
         }
         return key
     }

@@ -161,7 +161,7 @@ struct SessionsResource: Sendable {
     private func checkOwner(_ id: SessionID, _ call: Call) throws(Problem) {
         guard let session = call.session else { return try call.requireAdministrator() }
         guard session == id else {
-            throw Problem(.forbidden, "Aviary-Session is the token of another session.")
+            throw Problem(.forbidden, "Aviary-Session is the secret of another session.")
         }
     }
 

@@ -189,7 +189,7 @@ extension Alarm {
             switch self {
             case .held:
                 (
-                    true, "is excluded, because joining would discard data.",
+                    true, "is held, because joining would discard data.",
                     "Run `aviary recovery` on its machine or in its pod, and decide; see docs/operations/recovery.md."
                 )
             case .noSpace where isTreeFull == true:

@@ -66,7 +66,8 @@ struct OperatorLog {
     }
 
     func report(_ status: Status) {
-        var line = "\(status.role) in \(status.phase), epoch \(status.epoch)"
+        let state = status.role == .looking ? "electing" : "\(status.role) in \(status.phase)"
+        var line = "\(state), epoch \(status.epoch)"
         if let leader = status.leader, status.role != .leading { line += ", leader \(leader)" }
         if status.isSynchronized, let way = status.synchronizedBy {
             line += ", synchronized by \(way.rawValue.uppercased())"

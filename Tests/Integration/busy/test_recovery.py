@@ -63,7 +63,7 @@ def hold(ensemble):
     # Its last jobs may be done already, and the way back cannot know that.
     with losing_writes(ensemble, afterwards=[Harm.REPEATED_JOB]):
         ensemble.diverge(node, ORDER_PATHS)
-    wait_for_status(ensemble, f"Node {node.number} is excluded", status=1)
+    wait_for_status(ensemble, f"Node {node.number} is held", status=1)
     eventually(lambda: node.get("/v1/recovery/report").expect(200), "the report is ready", 300)
     return node
 

@@ -20,7 +20,7 @@ TOLERANCE_MS = 2_000
 TITLES = {"ok": "Healthy", "attention": "Needs attention", "down": "There is no leader"}
 EXIT_STATUSES = {"ok": 0, "attention": 1, "down": 69}
 # The column ROLE of `aviary status`, for each state of a lane.
-ROLES = {"leading": "leader", "following": "follower", "electing": "looking"}
+ROLES = {"leading": "leader", "following": "follower"}
 
 
 def now_ms():

@@ -284,7 +284,7 @@ class TestSlowIsNotDead:
         third, joiner = ensemble.followers()
         (first_epoch,) = epochs(ensemble)
         leave_behind(joiner, leader, kilobytes=1_000)
-        wait_for_resignation = expect_line(leader, "looking in")
+        wait_for_resignation = expect_line(leader, "electing, epoch")
         if way == "SNAP":
             # An empty joiner would not vote. Instead, the leader forgets its last transactions.
             leader.http.post("/v1/snapshots", **leader._authorization()).expect(201)

@@ -475,11 +475,11 @@ class TestRestarts:
         members_command(three[1], "lead", 3)
         old.start()
         eventually(lambda: "held:" in old.process.output(), "the old machine is held")
-        looked = three[1].process.output().count("looking")
+        looked = three[1].process.output().count("electing,")
         three[1].process.pause()
         eventually(lambda: "closing learner" in three[3].process.output(), "it is dropped", 60)
         three[1].process.resume()
-        eventually(lambda: three[1].process.output().count("looking") > looked, "it looks")
+        eventually(lambda: three[1].process.output().count("electing,") > looked, "it looks")
         three[1].wait_ready()
         old.stop()
 

@@ -76,7 +76,7 @@ def test_a_short_cut_at_the_leader_costs_at_most_one_election(managed):
         users.check(AFTER_ANY_FAULT)
     new_epochs = max(epochs(ensemble)) - first_epoch
     # A follower that leaves the winner and finds it again causes no epoch, but its clients wait.
-    elections = [log.count("looking in election") for log in logs.new()]
+    elections = [log.count("electing, epoch") for log in logs.new()]
     print(f"{new_epochs} new epochs; elections at each follower: {elections}")
     assert new_epochs <= 1
     assert max(elections) <= 1

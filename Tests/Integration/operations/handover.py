@@ -9,10 +9,10 @@ def successor_in(logs):
     for log, successors in zip(logs, named, strict=True):
         assert len(successors) == 1, log
         assert successors == named[0], log
-        # Between two roles, a member is looking for a moment.
+        # Between two roles, a member is electing for a moment.
         before, _, after = log.partition("takes over the leadership")
-        assert "looking in" not in before, log
-        assert after.count("looking in") == 1, log
+        assert "electing, epoch" not in before, log
+        assert after.count("electing, epoch") == 1, log
         assert set(re.findall(r"following in .*?leader (\d+)", after)) <= set(successors), log
     return int(named[0][0])
 

@@ -170,7 +170,7 @@ def a_node_is_held(ensemble, person):
     person.wait_for_alerts(HELD, down(node))
     node.get("/metrics", ensemble.token).expect(503)
     person.sees("Alarms", 1, "red")
-    person.looks_up("AviaryCriticalAlarm", "is excluded", lambda: ensemble.attempt("status"))
+    person.looks_up("AviaryCriticalAlarm", "is held", lambda: ensemble.attempt("status"))
 
     node.process.kill()
     person.sees("Alarms", 0, "green")

@@ -95,7 +95,7 @@ def a_few_writes_are_lost(ensemble, alice):
 def a_node_is_held(ensemble, alice):
     node = ensemble.members[2]
     ensemble.diverge(node, MANY_ORDERS)
-    (diagnose,) = commands_in(alice.wait_for_status("Node 3 is excluded", status=1))
+    (diagnose,) = commands_in(alice.wait_for_status("Node 3 is held", status=1))
     ensemble.run("set", "/many/7", "refunded")
     assert "Node 3 (127.0.0.1) is held" in alice.run(diagnose, status=1)
     healthy = ensemble.members[0]

@@ -101,7 +101,7 @@ def test_the_last_hour_fits_on_the_first_screen(node, show):
     ]
     cluster["condition"] = "attention"
     cluster["advice"] = [
-        advice(2, "Node 2 is excluded.", "Decide; see docs/operations/recovery.md.", "critical"),
+        advice(2, "Node 2 is held.", "Decide; see docs/operations/recovery.md.", "critical"),
         advice(1, "Node 1 has a <b>slow</b> disk.", "Give the log its own disk."),
         advice(3, "Node 3 has a slow disk.", "Give the log its own disk."),
         *(advice(3, f"Problem {number}.", f"Remedy {number}.") for number in range(9)),
