@@ -132,7 +132,7 @@ def test_the_package_goes_back_and_forward_again(machine, shared, first):
 
     # The manual's command runs as it is, so apt's confirmation is answered here.
     machine.run("echo 'APT::Get::Assume-Yes true;' >/etc/apt/apt.conf.d/yes")
-    (command,) = blocks("docs/operations/install.md", "Going back", "sh")
+    (command,) = blocks("docs/operations/upgrading.md", "Going back", "sh")
     machine.run(f'sudo() {{ "$@"; }}; cd /shared/previous\n{command.text}')
     assert machine.run("aviary --version") == version
     check_member(machine, configuration)
