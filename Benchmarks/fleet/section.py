@@ -21,7 +21,7 @@ RECOVERIES = {
 
 @contextmanager
 def fleet_for(bench: Bench, subscribers: int, room: float = 1) -> Iterator[Fleet]:
-    """The nodes have `room` times the connections that docs/operations/production.md advises."""
+    """The nodes have `room` times the connections that docs/operations/sizing.md advises."""
     with ExitStack() as stack:
         stack.callback(os.sched_setaffinity, 0, os.sched_getaffinity(0))
         os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
