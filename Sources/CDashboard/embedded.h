@@ -54,8 +54,14 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/operations/production.md" suffix(,)
 '\f','d','o','c','s','/','o','p','e','r','a','t','i','o','n','s','/','r','e','c','o','v','e','r','y','.','m','d','\n',
 #embed "../../docs/operations/recovery.md" suffix(,)
+'\f','d','o','c','s','/','o','p','e','r','a','t','i','o','n','s','/','r','e','g','i','o','n','s','.','m','d','\n',
+#embed "../../docs/operations/regions.md" suffix(,)
 '\f','d','o','c','s','/','o','p','e','r','a','t','i','o','n','s','/','s','e','c','u','r','i','t','y','.','m','d','\n',
 #embed "../../docs/operations/security.md" suffix(,)
+'\f','d','o','c','s','/','o','p','e','r','a','t','i','o','n','s','/','s','i','z','i','n','g','.','m','d','\n',
+#embed "../../docs/operations/sizing.md" suffix(,)
+'\f','d','o','c','s','/','o','p','e','r','a','t','i','o','n','s','/','u','p','g','r','a','d','i','n','g','.','m','d','\n',
+#embed "../../docs/operations/upgrading.md" suffix(,)
 '\f','d','o','c','s','/','a','p','p','e','n','d','i','c','e','s','/','b','y','-','h','a','n','d','.','m','d','\n',
 #embed "../../docs/appendices/by-hand.md" suffix(,)
 '\f','d','o','c','s','/','a','p','p','e','n','d','i','c','e','s','/','z','o','o','k','e','e','p','e','r','.','m','d','\n',
@@ -66,8 +72,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/backups.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','c','h','a','r','t','.','m','d','\n',
 #embed "../../docs/reference/chart.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','c','l','i','e','n','t','s','.','m','d','\n',
-#embed "../../docs/reference/clients.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','c','o','m','m','a','n','d','s','.','m','d','\n',
 #embed "../../docs/reference/commands.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','d','a','t','a','-','d','i','r','e','c','t','o','r','y','.','m','d','\n',
@@ -110,6 +114,8 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/metrics.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','n','a','m','e','s','.','m','d','\n',
 #embed "../../docs/reference/names.md" suffix(,)
+'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','o','t','h','e','r','-','i','n','s','t','a','l','l','a','t','i','o','n','s','.','m','d','\n',
+#embed "../../docs/reference/other-installations.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','p','e','r','f','o','r','m','a','n','c','e','.','m','d','\n',
 #embed "../../docs/reference/performance.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','p','r','o','b','l','e','m','s','.','m','d','\n',

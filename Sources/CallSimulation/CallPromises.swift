@@ -2,7 +2,7 @@ import AviaryKit
 
 /// Compares what the calls of one run were told with what has happened.
 ///
-/// - Source: docs/reference/clients.md, "The outcome of a write".
+/// - Source: docs/guides/clients.md, "The outcome of a write".
 struct CallPromises {
     let calls: [RecordedCall]
     /// How often each write was applied in the end, by its target.

@@ -1,5 +1,5 @@
 // A subscriber, or the holder of a session, with the rules of the Python client.
-// Source: docs/reference/clients.md.
+// Source: docs/guides/clients.md.
 #pragma once
 #include "link.h"
 

@@ -2,7 +2,7 @@ import Synchronization
 
 /// The background work of a configuration object.
 ///
-/// - Source: docs/reference/clients.md, "Configuration objects".
+/// - Source: docs/guides/clients.md, "Configuration objects".
 struct ConfigFollower<Value: Sendable>: Sendable {
     private typealias State = ConfigCache.State
 

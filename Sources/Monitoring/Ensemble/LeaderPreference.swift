@@ -5,7 +5,7 @@ package import Zab
 /// Decides when a leader that is not preferred hands over to a voter with `cluster.preferredLeader`.
 /// Elections ignore the setting.
 ///
-/// - Source: docs/operations/production.md, "Across regions".
+/// - Source: docs/operations/regions.md, "A preferred leader".
 package struct LeaderPreference: Sendable {
     /// The epoch of this leader, and since when each candidate has been one without a break.
     private var epoch: Epoch?

@@ -1,4 +1,4 @@
-"""Keeps the last good value of a document. See docs/reference/clients.md."""
+"""Keeps the last good value of a document. See docs/guides/clients.md."""
 
 import asyncio
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""For how long an idempotency key may be sent. See docs/reference/clients.md."""
+"""For how long an idempotency key may be sent. See docs/guides/clients.md."""
 
 from collections.abc import Mapping
 from urllib.parse import quote

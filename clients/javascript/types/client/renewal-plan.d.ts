@@ -1,6 +1,6 @@
 /**
  * Where and when a session is renewed: at two nodes in turn, so that the failure of one leaves an
- * open connection. Source: docs/reference/clients.md, "Renewing a session".
+ * open connection. Source: docs/guides/clients.md, "Renewing a session".
  */
 export class RenewalPlan {
     /** @param {string[]} nodes @param {string} opener The node that has opened the session. @param {number} timeout */
