@@ -9,6 +9,22 @@ from harness.aviary import ROOT
 LINK = re.compile(r"\]\(([\w./+-]*)(?:#([\w-]+))?\)")
 HEADING = r'\\?"([A-Z][^"\\\n]+)\\?"'
 MENTION = re.compile(rf"(?:{HEADING} in )?\b(docs/[\w/-]+\.md)(?:#([\w-]+)|, {HEADING})?")
+# A member of the last release sends its reader to these pages and headings. Only add to this list.
+RELEASED = (
+    "appendices/by-hand.md#an-address-in-two-ensembles",
+    "appendices/zookeeper.md",
+    "operations/backup.md",
+    "operations/install.md#other-folders",
+    "operations/install.md#three-machines",
+    "operations/kubernetes.md",
+    "operations/members.md",
+    "operations/recovery.md#writes-are-refused",
+    "operations/security.md",
+    "reference/chart.md",
+    "reference/data-directory.md",
+    "reference/problems.md",
+    "reference/proxies.md",
+)
 
 
 def files(*patterns):
@@ -51,6 +67,15 @@ def test_messages_and_comments():
     assert len(mentions) > 100
     broken = [" ".join(each) for each in mentions if not exists(ROOT / each[1], each[2])]
     assert not broken, "\n".join(broken)
+
+
+def test_addresses_that_released_messages_print():
+    assert [address for address in RELEASED if not exists(*place(address))] == []
+
+
+def place(address):
+    page, _, anchor = address.partition("#")
+    return ROOT / "docs" / page, anchor
 
 
 def test_the_index_lists_every_page():
