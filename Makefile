@@ -49,7 +49,7 @@ build: ## Build everything for debugging, tests included.
 
 release: ## Build the executable for use: .build/release/aviary.
 	@scripts/install-dependencies run
-	[[ -e $(RELEASE) ]] || echo "The first optimized build takes 12 to 21 minutes of CPU time."
+	[[ -e $(RELEASE) ]] || echo "The first optimized build takes 6 to 21 minutes of CPU time."
 	$(BUILD_RELEASE) --product aviary
 
 .PHONY: package
