@@ -107,7 +107,8 @@ def section(bench: Bench) -> None:
         for system in plain:
             warm_up(bench, system)
         locks.contests(bench, secure_aviary, zookeeper)[ZOOKEEPER](10, bench.options.warm)
-        servers = [each for system in bench.running for each in system.servers]
+        systems: list[Plain] = [*plain, secure_aviary, secure_etcd]
+        servers = [each for system in systems for each in system.servers]
         servers += secure_etcd.grpc_servers.values()
         cleanup.enter_context(delayed(milliseconds=1, except_servers=servers))
 
