@@ -77,7 +77,9 @@ class Site:
     """Members with IP addresses, in a network namespace of their own."""
 
     def __init__(self, folder, count):
-        self.holder = Process("site", ["unshare", "-n", "sleep", "infinity"], folder / "log").start()
+        self.holder = Process(
+            "site", ["unshare", "-n", "sleep", "infinity"], folder / "log"
+        ).start()
         own = os.readlink("/proc/self/ns/net")
         eventually(lambda: os.readlink(f"/proc/{self.holder.pid}/ns/net") != own, "it is apart")
         self.wrapper = ("nsenter", "-n", "-t", str(self.holder.pid))
@@ -113,8 +115,13 @@ class Site:
     def start(self, number, voters):
         self.nodes[number].start()
         eventually(
-            lambda: len(re.findall(r"(?m)^\d +(leader|follower)", self.attempt(number, "status").stdout)) == voters
-            and "observer" not in self.run(number, "members"),
+            lambda: (
+                len(
+                    re.findall(r"(?m)^\d +(leader|follower)", self.attempt(number, "status").stdout)
+                )
+                == voters
+                and "observer" not in self.run(number, "members")
+            ),
             f"node {number} is one of {voters} voters",
             timeout=60,
         )
@@ -127,7 +134,10 @@ class Site:
         file = self.folders[number] / "aviary.cfg"
         started = aviary.run("serve", "--config", file, wrapper=self.wrapper)
         checked = aviary.run("config", "check", file, wrapper=self.wrapper)
-        assert (started.returncode, checked.returncode) == (1, 1) and checked.stderr == started.stderr
+        assert (started.returncode, checked.returncode) == (
+            1,
+            1,
+        ) and checked.stderr == started.stderr
         assert f"no longer has the address 10.1.0.{number}" in started.stderr
         assert "no longer has the address" in self.attempt(number, "status").stderr
         health = aviary.run("health", "--config", file, wrapper=self.wrapper)
@@ -168,7 +178,12 @@ def test_all_addresses_change(site):
 
 def test_a_port_that_cannot_be_opened_is_told_in_plain_words(tmp_path):
     lines = [f"server.{n}=192.0.2.{n}:{free_port()}:{free_port()}" for n in (1, 2, 3)]
-    lines += [f"dataDir={tmp_path}/data", "myid=1", "quorum.insecure=true", f"http.port={free_port()}"]
+    lines += [
+        f"dataDir={tmp_path}/data",
+        "myid=1",
+        "quorum.insecure=true",
+        f"http.port={free_port()}",
+    ]
     (tmp_path / "aviary.cfg").write_text("\n".join(lines))
     command = [aviary.binary(), "serve", "--config", tmp_path / "aviary.cfg"]
     node = Process("node", command, tmp_path / "log", env=aviary.environment()).start()
@@ -184,7 +199,11 @@ def test_a_restore_takes_the_logs_from_their_own_folder(request, make_ensemble, 
     logs = tmp_path / "logs"
     if writer == "zookeeper":
         request.getfixturevalue("java")
-        old = JavaServer(Seat.take(1), tmp_path / "old", [], {"dataLogDir": logs}).start().wait_ready()
+        old = (
+            JavaServer(Seat.take(1), tmp_path / "old", [], {"dataLogDir": logs})
+            .start()
+            .wait_ready()
+        )
         client = KazooClient(f"127.0.0.1:{old.seat.client}")
         client.start()
         client.create("/kept", b"yes")
