@@ -3418,8 +3418,8 @@ paths:
         `consistency=local`. Nodes of version 0.6 and earlier do not confirm.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
-        Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, only
-        another `POST` confirms that the entry holds the lock.
+        Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
+        or a proxy's error, only another `POST` confirms that the entry holds the lock.
       parameters:
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/preferWait'
@@ -3603,8 +3603,8 @@ paths:
         `consistency=local`. Nodes of version 0.6 and earlier do not confirm.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
-        Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, only
-        another `POST` confirms that the entry leads.
+        Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
+        or a proxy's error, only another `POST` confirms that the entry leads.
       parameters:
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/preferWait'
