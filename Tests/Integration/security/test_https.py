@@ -13,7 +13,6 @@ import resource
 import signal
 import ssl
 import time
-from http.client import BadStatusLine
 from pathlib import Path
 
 import pytest
@@ -79,8 +78,9 @@ class TestAlgorithms:
             tls.connect(node.seat.http, authority.context(version=ssl.TLSVersion[version]))
 
     def test_plain_http_is_not_served(self, node):
-        with node.client(tls=None) as client, pytest.raises((ConnectionError, BadStatusLine)):
-            client.get("/livez")
+        with node.client(tls=None) as client:
+            refusal = client.get("/livez").expect(400)
+        assert "Aviary-Node" not in refusal.headers
 
     def test_an_rsa_key_in_its_own_file_allows_only_ecdhe_and_aead(self, make_node, authority):
         pem = authority.issue("rsa", "subjectAltName=IP:127.0.0.1", key="rsa:2048")
