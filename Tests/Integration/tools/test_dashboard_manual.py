@@ -100,7 +100,7 @@ def test_a_search_of_the_real_manual(node, visit):
     page = visit(node, "help")
     page.get_by_role("searchbox").fill("upgrade")
     first = page.locator(".found li:nth-child(-n + 3) a")
-    expect(first.filter(has_text="Installing Aviary")).to_contain_text("Upgrading")
+    expect(first.filter(has_text="Upgrading and restarting › Upgrading")).to_have_count(1)
 
 
 def test_a_wide_table_on_a_phone(node, visit):
