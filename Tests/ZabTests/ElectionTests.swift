@@ -324,6 +324,19 @@ import Testing
         #expect(server.effects.notifications(to: 3).map(\.leader) == [2])
     }
 
+    @Test func `a server that still follows the lost leader is no candidate`() {
+        var server = PeerHarness(of: [1, 2, 3, 4, 5], log: log(1, 1...1), accepted: 1, current: 1)
+        server.pass(1_000)
+        let status = Notification.CandidateStatus(
+            epoch: 1, zxid: zxid(1, 1), canLead: true, reachable: [1, 2, 3, 5])
+        server.hear(.following, for: 4, epoch: 1, round: 0, from: 5, candidateStatus: status)
+        let best = Vote(leader: 3, zxid: zxid(1, 1), peerEpoch: 1)
+        _ = hear(2, for: best, own: 1, reaching: [1, 2, 3, 5], &server)
+        _ = hear(3, for: best, own: 1, reaching: [1, 2, 3, 5], &server)
+        server.pass(200)
+        #expect(server.status.leader == 3)
+    }
+
     /// Perhaps a link works in one direction only.
     @Test func `after a second, a vote counts only if sender and candidate hear each other`() {
         let cases: [(candidateHears: [PeerID], voterHears: [PeerID], isElected: Bool)] = [

@@ -263,9 +263,13 @@ struct Election: Sendable {
     /// The best candidate that a quorum can follow. A server can follow a candidate if the two can
     /// reach each other, and if the server is not ahead of the candidate. A server with restored
     /// data can follow only a candidate with the same data, see `Leader.receiveAckEpoch`.
+    ///
+    /// A server that still follows a leader is no candidate. It may stay there for long, for example
+    /// while it waits for its disk.
     private var bestReachableCandidate: Vote? {
         var best: Vote?
-        for (candidate, its) in candidateStatuses where its.canLead {
+        for (candidate, its) in candidateStatuses
+        where its.canLead && outOfElection[candidate]?.state != .following {
             let followers = candidateStatuses.filter { follower, other in
                 let (own, led) = ((other.epoch, other.zxid), (its.epoch, its.zxid))
                 return canReachEachOther(follower, candidate)
