@@ -134,9 +134,14 @@ extension Peer {
             if isInLaterElection { learner.knowsOfLaterElection = true }
             try learner.receiveNotification(notification, from: voter, &state)
         }
-        guard isInLaterElection else { return }
+        let followsThisServer = notification.state == .following && notification.leader == state.id
+        guard isInLaterElection || followsThisServer else { return }
         withLeader { leader, state throws(RoleEnded) in
-            try leader.noteLaterElection(at: voter, &state)
+            if followsThisServer {
+                leader.inLaterElection.remove(voter)
+            } else {
+                try leader.noteLaterElection(at: voter, &state)
+            }
         }
     }
 

@@ -41,6 +41,9 @@ package struct Peer: Sendable {
 
     /// The server that the last leader has named as its successor. Set only between two roles.
     private var successor: PeerID?
+    /// The winner that this server has given up in discovery, and the round that elected it. Nil
+    /// after the next election.
+    private var abandonedWinner: (id: PeerID, round: Int64)?
 
     private var reported: Status?
 
@@ -263,6 +266,11 @@ package struct Peer: Sendable {
             if learner.monitor != nil || error.silentLeader != nil, error.successor == nil {
                 state.absent.insert(learner.leader)
             }
+            if learner.statusPhase == .discovery,
+                error.isPartOfElection || error.silentLeader != nil
+            {
+                abandonedWinner = (id: learner.leader, round: logicalClock)
+            }
             if learner.statusPhase == .broadcast {
                 state.leaderlessSince = state.now
                 state.lastLeadershipEnd = nil
@@ -391,10 +399,16 @@ package struct Peer: Sendable {
         state.undecidedSince = nil
         emptinessPoll = nil
         doubtedName = nil
+        let abandoned = exchange(&abandonedWinner, with: nil)
         if vote.leader == state.id {
             role = .leading(Boxed(Leader(&state)))
         } else {
-            role = .following(Boxed(Learner(leader: vote.leader, state: &state)))
+            // The winner has used up its time once, and has counted this server as lost.
+            let isReturning = abandoned?.id == vote.leader && abandoned?.round == logicalClock
+            var learner = Learner(leader: vote.leader, state: &state)
+            learner.knowsOfLaterElection = isReturning
+            role = .following(Boxed(learner))
+            if isReturning { sendCurrentVote(vote.leader) }
         }
         reportStatus()
         withLeader { leader, state throws(RoleEnded) in try leader.advancePhase(&state) }

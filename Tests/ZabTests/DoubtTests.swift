@@ -102,6 +102,15 @@ extension PeerHarness {
         #expect(server.waitOut { $0.hearVote(of: 2, round: 51) } == limit)
     }
 
+    @Test func `a learner that returns to its winner says so, and has less patience`() {
+        var server = PeerHarness.joined(until: .followerInfo)
+        #expect(server.waitOut() == 2_000)
+        server.join(until: .dial)
+        #expect(server.effects.notifications(to: 3).map(\.state) == [.following])
+        server.connect()
+        #expect(server.waitOut() == 500)
+    }
+
     @Test(arguments: [(450, false), (550, true)] as [(Milliseconds, Bool)])
     func `each step of a distant winner renews the short limit`(step: Milliseconds, leaves: Bool) {
         var server = PeerHarness.joined(until: .dial)
@@ -244,6 +253,14 @@ extension PeerHarness {
         #expect(!server.pass(400).endsRole)
         if connects { server.introduce(2) }
         #expect(server.pass(100).endsRole != connects)
+    }
+
+    @Test func `a voter that returns from a later election gets time to connect`() {
+        var server = PeerHarness()
+        server.winElection()
+        server.hearVote(of: 3, round: 2)
+        server.hear(.following, for: 1, from: 3)
+        #expect(!server.hearVote(of: 2, round: 2).endsRole)
     }
 
     @Test func `a new leader gives up if it needs a promise that is used`() {

@@ -114,7 +114,7 @@ struct Leader: Sendable {
     var promised: Set<PeerID> = []
     /// How many promises have arrived. The PINGs of `countPromise` contain this number.
     var promiseRound: UInt32 = 0
-    /// The voters that have begun a later election, and have not connected since then.
+    /// The voters that have begun a later election, and have neither connected nor returned since.
     var inLaterElection: Set<PeerID> = []
     /// See `checkNeedOfElection`.
     var needsElectionSince: Milliseconds?
