@@ -138,7 +138,7 @@ extension Peer {
         guard isInLaterElection || followsThisServer else { return }
         withLeader { leader, state throws(RoleEnded) in
             if followsThisServer {
-                leader.inLaterElection.remove(voter)
+                try leader.noteReturn(of: voter, &state)
             } else {
                 try leader.noteLaterElection(at: voter, &state)
             }

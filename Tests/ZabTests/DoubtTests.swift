@@ -259,8 +259,10 @@ extension PeerHarness {
         var server = PeerHarness()
         server.winElection()
         server.hearVote(of: 3, round: 2)
+        server.pass(400)
         server.hear(.following, for: 1, from: 3)
         #expect(!server.hearVote(of: 2, round: 2).endsRole)
+        #expect(!server.pass(400).endsRole)
     }
 
     @Test func `a new leader gives up if it needs a promise that is used`() {

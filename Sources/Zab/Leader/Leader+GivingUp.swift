@@ -9,6 +9,12 @@ extension Leader {
         try checkNeedOfElection(&state)
     }
 
+    /// Called when a voter says that it follows this server.
+    mutating func noteReturn(of voter: PeerID, _ state: inout PeerState) throws(RoleEnded) {
+        guard inLaterElection.remove(voter) != nil else { return }
+        try checkNeedOfElection(&state)
+    }
+
     /// Ends the role if only a new election can give this server a quorum. Voters that are still on
     /// their way get some time first.
     mutating func checkNeedOfElection(_ state: inout PeerState) throws(RoleEnded) {
