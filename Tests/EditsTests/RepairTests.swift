@@ -56,6 +56,17 @@ import ZnodeTree
         #expect(outcome == .collided)
     }
 
+    @Test func `an import notices a new note whose leftover entry would rename its key`() {
+        var race = Race([.document(#"{"c/d":"1","a":1}"#), .remove("/app/c%2Fd")])
+        let withLeftover = race.tree
+        let backup = Race([.set("/app", "x"), .set("/app/c%2Fd", "")]).tree
+        race = Race([.set("/app", "x")])
+        let outcome = race.overtake(
+            .restore("/app", to: backup, .init(prunes: false)),
+            by: [.restore("/app", to: withLeftover, .init())])
+        #expect(outcome == .collided)
+    }
+
     @Test func `an import notices that its folder was replaced`() {
         var race = Race([.document(#"{"f":{".":"own","a":1}}"#)])
         let backup = race.tree

@@ -17,13 +17,19 @@ struct WriteGuards {
     ///   - top: The top of the change. The caller also guards the note above it.
     init(of operations: [Operation], in tree: DataTree, top: ZnodePath) {
         let folders = Set(operations.compactMap { $0.path?.parent })
+        // A note that replaces a folder's own value can have a leftover entry that renames such a key.
+        let foldersOfEscapes = Set(
+            operations.compactMap(\.path).filter { $0.name.contains(UInt8(ascii: "%")) }
+                .compactMap(\.parent))
         // The client may not be allowed to read above its subtree, except where it creates the top.
         let outer = tree.find(top) == nil ? top.parent : nil
         for folder in folders.sorted() where folder.isAtOrBelow(top) || folder == outer {
             guard let stat = tree.stat(of: folder) else { continue }
             var condition = Condition.sameZnode(as: stat)
             // A note, even an empty one, gives the written keys their types.
-            if folder.isAtOrBelow(top), DocumentNote(tree.value(at: folder)) != nil {
+            if folder.isAtOrBelow(top),
+                DocumentNote(tree.value(at: folder)) != nil || foldersOfEscapes.contains(folder)
+            {
                 condition.mzxids = [stat.mzxid]
             }
             require(condition, of: folder)
