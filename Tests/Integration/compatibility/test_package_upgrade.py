@@ -92,7 +92,8 @@ def test_a_member_does_not_open_its_data_with_the_template(machine):
     configuration = make_member(machine)
     machine.path(CONFIGURATION).unlink()
     install(machine, "today")
-    eventually(lambda: "needs sslQuorum" in machine.run("journalctl -u aviary"), "it refuses")
+    refusal = "lacks the lines of its set-up"
+    eventually(lambda: refusal in machine.run("journalctl -u aviary"), "it refuses")
     assert machine.run("ss -Hltn") == ""
     machine.path(CONFIGURATION).write_bytes(configuration)
     check_member(machine, configuration)
