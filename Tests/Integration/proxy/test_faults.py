@@ -43,6 +43,9 @@ def test_a_loop_of_curl_loses_and_doubles_nothing(busy, proxy):
         eventually(lambda: created() > 50, "the loop runs")
         killed = proxy.node_in(busy)
         killed.process.kill()
+        # During an election, the proxy would also try the node that has returned.
+        before = created()
+        eventually(lambda: created() > before + 1, "the loop goes on at another node")
         killed.start().wait_until_current()
         frozen = proxy.node_in(busy)
         frozen.process.pause()
