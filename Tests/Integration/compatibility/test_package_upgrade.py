@@ -96,6 +96,7 @@ def test_a_member_does_not_open_its_data_with_the_template(machine):
     eventually(lambda: refusal in machine.run("journalctl -u aviary"), "it refuses")
     assert machine.run("ss -Hltn") == ""
     machine.path(CONFIGURATION).write_bytes(configuration)
+    machine.run("systemctl restart aviary")
     check_member(machine, configuration)
 
 
