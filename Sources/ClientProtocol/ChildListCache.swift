@@ -54,7 +54,7 @@ struct ChildListCache {
         sizeBytes += bytes
     }
 
-    /// Once a minute, drops the lists that nobody has read since the last sweep.
+    /// Once a minute, drops the lists that were not read since the last sweep.
     mutating func sweep(now: Milliseconds) {
         guard now - sweptAt >= Self.sweepIntervalMs else { return }
         sweptAt = now
