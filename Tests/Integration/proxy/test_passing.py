@@ -3,7 +3,10 @@
 import json
 import os
 import signal
-import socket
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
 
 from harness.client import children, document, tree, znode
 from harness.waiting import eventually
@@ -81,19 +84,44 @@ def test_a_stop_breaks_streams_off(proxy):
         assert curl.wait() not in (0, -signal.SIGPIPE)
 
 
-def test_a_stop_lets_a_write_finish(tmp_path):
+class SlowNode(BaseHTTPRequestHandler):
+    """Answers every request at once, except a write of /last, which waits for `server.release`."""
+
+    def do_GET(self):
+        if self.path.startswith(znode("/last")):
+            self.server.arrived.set()
+            self.server.release.wait()
+        self.send_response(200)
+        self.send_header("Aviary-Node", "1")
+        self.send_header("Content-Length", "2")
+        self.end_headers()
+        self.wfile.write(b"{}")
+
+    do_PUT = do_GET
+
+
+@pytest.fixture
+def slow_node():
+    with ThreadingHTTPServer(("127.0.0.1", 0), SlowNode) as server:
+        server.arrived = threading.Event()
+        server.release = threading.Event()
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.release.set()
+        server.shutdown()
+
+
+def test_a_stop_lets_a_write_finish(tmp_path, slow_node):
     with (
-        socket.create_server(("127.0.0.1", 0)) as node,
-        RunningProxy(tmp_path, {}, "-e", f"127.0.0.1:{node.getsockname()[1]}") as proxy,
+        RunningProxy(tmp_path, {}, "-e", f"127.0.0.1:{slow_node.server_port}") as proxy,
         proxy.curl(znode("/last"), "-XPUT") as curl,
     ):
-        connections = iter(lambda: node.accept()[0], None)
-        with next(each for each in connections if each.recv(4096).startswith(b"PUT")) as write:
-            os.kill(proxy.process.pid, signal.SIGTERM)
-            late = znode("/late", timeout="0s")
-            eventually(lambda: proxy.http.put(late).problem(503, "stopping"), "it is stopping")
-            write.sendall(b"HTTP/1.1 201 Created\r\nAviary-Node: 1\r\nContent-Length: 2\r\n\r\n{}")
-            assert curl.communicate()[0] == "{}"
+        assert slow_node.arrived.wait(30)
+        proxy.http.put(znode("/early")).expect(200)
+        os.kill(proxy.process.pid, signal.SIGTERM)
+        eventually(lambda: proxy.http.put(znode("/late")).problem(503, "stopping"), "it stops")
+        slow_node.release.set()
+        assert curl.communicate()[0] == "{}"
         proxy.process.wait(10)
 
 
