@@ -2,6 +2,9 @@
 
 import re
 
+# A member of 0.7 or earlier logs the first form.
+ELECTING = re.compile("looking in election, epoch|electing, epoch")
+
 
 def successor_in(logs):
     """The member that has taken over. Each log must show this one handover, and no election."""
@@ -11,8 +14,8 @@ def successor_in(logs):
         assert successors == named[0], log
         # Between two roles, a member is electing for a moment.
         before, _, after = log.partition("takes over the leadership")
-        assert "electing, epoch" not in before, log
-        assert after.count("electing, epoch") == 1, log
+        assert not ELECTING.search(before), log
+        assert len(ELECTING.findall(after)) == 1, log
         assert set(re.findall(r"following in .*?leader (\d+)", after)) <= set(successors), log
     return int(named[0][0])
 
