@@ -275,6 +275,23 @@ import Testing
         #expect(server.status.leader == nil)
     }
 
+    /// Server 3 prefers others, so a vote for it moves the observer to 1, which a quorum can follow.
+    /// A vote for 2 moves it back. Voters answer each of its notifications with these same votes.
+    @Test func `the answers of voters do not keep an observer sending`() {
+        var observer = PeerHarness(id: 4, log: log(1, 1...1), accepted: 1, current: 1)
+        func vote(_ leader: PeerID) -> Vote { Vote(leader: leader, zxid: zxid(1, 1), peerEpoch: 1) }
+        func answers() -> [PeerID] {
+            let effects =
+                hear(3, for: vote(3), own: 1, reaching: [1, 3], canLead: false, &observer)
+                + hear(2, for: vote(2), own: 1, reaching: [2], &observer)
+            return effects.notifications(to: 1).map(\.leader)
+        }
+        _ = hear(1, for: vote(1), own: 1, reaching: [1, 3], &observer)
+        #expect(answers().last == 2)
+        #expect(answers() == [])
+        #expect(observer.pass(200).notifications(to: 1).map(\.leader) == [2])
+    }
+
     @Test func `a server stops waiting for a leader that has begun a new election`() {
         var server = PeerHarness()
         server.joinQuorum(of: 3)

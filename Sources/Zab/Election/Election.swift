@@ -46,6 +46,8 @@ struct Election: Sendable {
     private var outOfElection: [PeerID: LastVote] = [:]
     /// The round in which this server has left a candidate only because it prefers others.
     private var passedOver: [PeerID: Int64] = [:]
+    /// The last round in which this server has voted for each candidate.
+    private var votedInRound: [PeerID: Int64] = [:]
 
     private var notificationInterval: Milliseconds
     private var repeatAt: Milliseconds
@@ -368,9 +370,12 @@ struct Election: Sendable {
         Set(statements.filter { $0.value.agrees(with: statement) }.keys)
     }
 
+    /// Voters answer each notification of an observer, and their answers can change its vote again.
+    /// So an observer that returns to a candidate of this round says so only when it repeats its vote.
     private mutating func propose(_ vote: Vote) {
+        let isReturn = votedInRound.updateValue(logicalClock, forKey: vote.leader) == logicalClock
         proposal = vote
-        mustBroadcast = true
+        if !isReturn || quorum.voters.contains(id) { mustBroadcast = true }
         finalizeAt = nil
         recordOwnVote()
     }
