@@ -22,7 +22,7 @@ const causes = {
   'would-lose': 'The node has committed writes that the others do not have. To join them, it would have to discard these writes.',
 }
 
-const labelOf = ({ state, cause }) => state !== 'stranded' ? state : cause === 'no-space' ? 'disk full' : 'electing'
+const labelOf = ({ state, cause }) => state !== 'stranded' && cause !== 'electing' ? state : cause === 'no-space' ? 'disk full' : 'electing'
 
 export function showRecovery(main, signal) {
   const cards = state.cluster.members.map(({ id }) => nodeCard(id, signal))

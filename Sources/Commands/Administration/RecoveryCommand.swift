@@ -40,7 +40,7 @@ struct RecoveryCommand: AdministrativeCommand {
 
         /// The state in the words of `aviary status`.
         var label: String {
-            guard state == "stranded" else { return state }
+            guard state == "stranded" || cause == "electing" else { return state }
             return cause == "no-space" ? "disk full" : "electing"
         }
     }

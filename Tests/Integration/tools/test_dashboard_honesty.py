@@ -121,6 +121,17 @@ def test_without_a_quorum_the_pages_say_that_their_data_may_be_old(local, visit)
     expect(state).to_have_text("active", use_inner_text=True)
 
 
+def test_a_node_is_electing_from_its_first_second_without_a_leader(make_ensemble, visit):
+    ensemble = make_ensemble(settings={"syncLimit": 1000})
+    node, *others = ensemble
+    for other in others:
+        other.kill()
+    eventually(lambda: node.cluster()["recovery"]["cause"] == "electing", "it has no leader")
+    expect(visit(node, "recovery").locator("[data-state=repairing]")).to_have_text("electing")
+    listed = aviary.run("recovery", "-e", f"127.0.0.1:{node.seat.http}").stdout
+    assert re.search(rf":{node.seat.http} +electing", listed), listed
+
+
 @pytest.mark.parametrize("host", [None, "$host", "$http_host"])
 def test_behind_nginx_the_page_loads_and_names_a_wrong_host(local, visit, tmp_path, host):
     header = f"proxy_set_header Host {host};" if host else ""
