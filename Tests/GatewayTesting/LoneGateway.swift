@@ -8,6 +8,7 @@ package import Node
 import NodeCore
 import Replica
 import Storage
+import Synchronization
 import Zab
 import ZnodeTree
 
@@ -152,12 +153,18 @@ extension Gateway {
             _ = receiver.receive(body) {}
             request = HTTPRequest(head: head, body: [], receiver: receiver)
         }
-        return await withCheckedContinuation { [request] continuation in
-            let direct = answer(
-                request,
-                CallbackClient { continuation.resume(returning: $0) })
-            if let direct { continuation.resume(returning: direct) }
+        // The thread sanitizer sees the mutex. It does not see that a continuation orders two threads,
+        // if the continuation is resumed before its task has suspended.
+        let response = Mutex<HTTPResponse?>(nil)
+        await withCheckedContinuation { [request] continuation in
+            let finish: @Sendable (HTTPResponse) -> Void = { made in
+                response.withLock { $0 = made }
+                continuation.resume()
+            }
+            if let direct = answer(request, CallbackClient(finish)) { finish(direct) }
         }
+        guard let made = response.withLock({ $0 }) else { preconditionFailure("no response") }
+        return made
     }
 }
 
