@@ -17,9 +17,9 @@ final class WriteProbe {
     /// In milliseconds.
     var outage: Int64 { environment.now - outageBeganAt }
 
-    /// Writes through one of these nodes, and runs the simulation until the next write is due.
+    /// Writes through a running one of these nodes, and runs the simulation until the next write is due.
     func write(through nodes: [SimulatedNode]) throws(PropertyViolation) {
-        if let node = nodes.randomElement(using: &environment.random) {
+        if let node = nodes.filter(\.isRunning).randomElement(using: &environment.random) {
             environment.write(.putAnything, at: node) { [self] outcome in
                 guard case .committed = outcome else { return }
                 commits += 1

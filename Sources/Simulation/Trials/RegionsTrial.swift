@@ -78,7 +78,7 @@ struct RegionsTrial {
         let probe = WriteProbe(in: environment)
         let end = environment.now + duration
         while environment.now < end {
-            try probe.write(through: environment.nodes.filter(\.isRunning))
+            try probe.write(through: environment.nodes)
         }
     }
 }

@@ -97,7 +97,7 @@ struct SlowEnsembleTrial {
             guard probe.outage <= limit else {
                 throw PropertyViolation("\(situation), and no write succeeds for \(limit) ms")
             }
-            try probe.write(through: followers.filter(\.isRunning))
+            try probe.write(through: followers)
             // Slow disks with tiny log files cannot keep up with the probe, so that each write is
             // committed only after its timeout. The probe then backs off, as a client does.
             if probe.outage > 30_000 { try environment.run(for: 2_000) }
