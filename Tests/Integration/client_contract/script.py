@@ -36,6 +36,7 @@ class Address(socketserver.ThreadingTCPServer):
         self.confirmations = 0
         self.cut_connection = None
         self.holder = None
+        self.releasing = None
         self.refused_waits = []
         self.token_file = clock.with_suffix(".token")
         port = free_port() if script == "down" else self.server_address[1]
@@ -118,7 +119,11 @@ class _Exchange(socketserver.StreamRequestHandler):
         is_first = is_lock and method == "POST" and address.lock_requests == 1
         if step in EARLY_HAND_OVERS:
             if is_first:
-                Thread(target=self.release_early, args=(step,), daemon=True).start()
+                address.releasing = Thread(target=self.release_early, args=(step,), daemon=True)
+                address.releasing.start()
+            elif is_lock and step == "emptied":
+                # Between the two deletions, the client would get into the queue again.
+                address.releasing.join()
             return "lost" if is_first and step == "unheard" else "node"
         if is_first and step == "cut":
             return "cut"
