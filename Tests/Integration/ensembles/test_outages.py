@@ -135,11 +135,9 @@ class TestLostPackets:
             # The leader keeps its quorum until both followers happen to give it up together.
             eventually(another_leads, "another member leads", 180, pause=0.2)
             print(f"another member leads after {time.monotonic() - began:.1f} s")
-            outage = users.check(2 * AFTER_ANY_FAULT)
+            users.check(AFTER_ANY_FAULT)
         print(f"the first leader led {leader.process.output().count('leading in broadcast')} times")
         assert another_leads()
-        if outage > AFTER_ANY_FAULT:
-            pytest.xfail("each wait for a lossy leader has a limit, but their sum has none")
 
 
 class TestFailingWinner:

@@ -96,7 +96,7 @@ class Users:
         self._began = time.monotonic()
 
     def check(self, limit, has_lasting_fault=True):
-        """Ends the users, checks their locks, writes and longest wait, and returns that wait."""
+        """Ends the users, and checks their locks, their writes, and their longest wait."""
         if has_lasting_fault:
             # Only then is it certain that each lock has been renewed in spite of the fault.
             time.sleep(SESSION_TIMEOUT)
@@ -108,7 +108,6 @@ class Users:
         check_writes(self.load)
         assert outage <= limit
         assert not lost
-        return outage
 
     def _take_locks(self, stack):
         ensemble = self._ensemble
