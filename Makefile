@@ -29,8 +29,8 @@ FIRST_LEVEL := contract/ compatibility/ \
 # `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
-# The versions from which upgrades are tested.
-RELEASES := b223883 2af00509 4cecbe40 e01a2121 38845cf0 146a9b74 7995897a
+# The commit of the release from which upgrades are tested.
+LAST_RELEASE := 97195da0
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
@@ -145,22 +145,20 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	$(INTEGRATION) $(WORKERS) $(CORES) -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
-# Builds the release with this commit, and names its executable in AVIARY_OLD_BINARY.
-define use-release
-folder="$(CURDIR)/.build/earlier/$(1)"
+# Builds the last release, and names its executable in AVIARY_OLD_BINARY.
+define use-last-release
+folder="$(CURDIR)/.build/earlier/$(LAST_RELEASE)"
 mkdir -p "$$folder"
-git archive "$(1)" | tar -x -C "$$folder"
+git archive $(LAST_RELEASE) | tar -x -C "$$folder"
 $(BUILD_PLAIN) --product aviary --package-path "$$folder"
 export AVIARY_OLD_BINARY="$$folder/$(RELEASE)"
 endef
 
 .PHONY: test-upgrade
-test-upgrade: release ## Build each release, replace its nodes under load, and go back to the last.
+test-upgrade: release ## Build the last release, replace its nodes under load, and go back to it.
 	@scripts/install-dependencies test
-	for commit in $(RELEASES); do
-		$(call use-release,$$commit)
-		$(INTEGRATION) -m old_binary Tests/Integration
-	done
+	$(use-last-release)
+	$(INTEGRATION) -m old_binary Tests/Integration
 
 .PHONY: test-applications
 test-applications: release ## Kafka, Patroni, Spark, Traefik, Vault, Kerberos and more. Needs micromamba.
@@ -185,7 +183,7 @@ test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it
 test-kubernetes: release ## The Helm chart on a real API server, and the workflows. Needs root and micromamba.
 	@scripts/install-dependencies test
 	scripts/install-applications kubernetes
-	$(call use-release,7995897a)
+	$(use-last-release)
 	$(INTEGRATION) -m kubernetes -o faulthandler_timeout=900 Tests/Integration/pods
 
 .PHONY: test-clean

@@ -1,15 +1,14 @@
 """What an executable offers to programs, as pairs of a subject and a fact.
 
-Every fact is worded so that a program can rely on it. So a later version may add facts, but must
-keep all of them.
+Every fact is worded so that a program can rely on it. So a new fact breaks no program, and a missing
+one does.
 """
 
 import re
 from collections import defaultdict
+from pathlib import Path
 
-from harness.earlier import FOLDER
-
-RELEASES = sorted(file.stem for file in FOLDER.glob("*.offers"))
+BASELINE = Path(__file__).with_name("baseline")
 # These depend on the traffic of the last seconds.
 _SOMETIMES_NULL = ("p50Us", "p99Us")
 _TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array"}
@@ -24,11 +23,9 @@ def text_of(offers):
     return "".join(f"{name} => {' '.join(sorted(facts[name]))}\n" for name in sorted(facts))
 
 
-def recorded(release, kind="offers"):
-    """`kind` can also be `withdrawn` or `functions`."""
-    file = FOLDER / f"{release}.{kind}"
-    text = file.read_text() if file.exists() else ""
-    lines = (line.split(" => ") for line in text.splitlines() if not line.startswith("#"))
+def recorded(name):
+    """The baseline's file `offers` or `functions`."""
+    lines = (line.split(" => ") for line in (BASELINE / name).read_text().splitlines())
     return {(subject, fact) for subject, facts in lines for fact in facts.split()}
 
 

@@ -1,7 +1,7 @@
-"""Collects all that an executable offers.
+"""Records the baseline: all that today's executable and clients offer.
 
-After a release, in the folder above: `AVIARY_BINARY=… python -m compatibility.record COMMIT`.
-If the release was built in another checkout, add the path of that checkout.
+In the folder above, after `make build`: `python -m compatibility.record`. With a release's commit as
+the argument, it records that release's managed and declared data instead.
 """
 
 import sys
@@ -11,8 +11,8 @@ from pathlib import Path
 from harness import aviary, earlier
 from harness.ensemble import Ensemble
 
-from . import declared, examples, functions, managed, pods, program
-from .offers import text_of
+from . import declared, functions, managed, pods, program
+from .offers import BASELINE, text_of
 
 
 def collect(ensemble):
@@ -47,19 +47,24 @@ def _enable_all_metrics(ensemble):
         )
 
 
-def main(release, checkout=aviary.ROOT):
-    (earlier.FOLDER / f"{release}.functions").write_text(text_of(functions.collect(Path(checkout))))
-    examples.record(release)
-    for kind in (managed, pods):
-        with tempfile.TemporaryDirectory() as folder:
-            kind.record(release, Path(folder))
+def record_baseline():
+    (BASELINE / "functions").write_text(text_of(functions.collect(aviary.ROOT)))
     with tempfile.TemporaryDirectory() as folder:
         ensemble = Ensemble(Path(folder), ["aviary"] * 3, client_ports=True)
         try:
-            (earlier.FOLDER / f"{release}.offers").write_text(text_of(collect(ensemble)))
+            (BASELINE / "offers").write_text(text_of(collect(ensemble)))
         finally:
             ensemble.close()
 
 
+def record_data(release):
+    for kind in (managed, pods):
+        with tempfile.TemporaryDirectory() as folder:
+            kind.record(release, Path(folder))
+
+
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    if sys.argv[1:]:
+        record_data(*sys.argv[1:])
+    else:
+        record_baseline()

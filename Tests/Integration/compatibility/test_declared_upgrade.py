@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from harness import CANNOT, aviary, earlier
+from harness import aviary, earlier
 from operations.declared import lose_data
 
 from . import pods
@@ -41,8 +41,6 @@ def test_the_backups_prevent_a_founding_and_are_restored(nodes, tmp_path, releas
 @pytest.mark.old_binary
 def test_running_members_are_replaced_one_by_one(nodes, tmp_path):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    if earlier.version_of(executable) < (0, 5):
-        pytest.skip(f"{CANNOT} run declared members of a release before 0.5")
     for node in nodes:
         earlier.runs(node, executable)
     expected = pods.found(nodes, tmp_path)

@@ -1,14 +1,14 @@
-"""The clients have all public functions that a release has had."""
+"""The clients have all public functions of the baseline."""
 
 import pytest
 from harness.aviary import ROOT
 
 from . import functions
-from .offers import RELEASES, recorded, text_of
+from .offers import recorded, text_of
 
 
 def test_no_function_is_gone():
-    promised = {offer for release in RELEASES for offer in recorded(release, "functions")}
+    promised = recorded("functions")
     assert {subject.split()[0] for subject, _ in promised} == {"javascript", "python", "swift"}
     if gone := promised - set(functions.collect(ROOT)):
         pytest.fail(f"released programs rely on:\n{text_of(gone)}", pytrace=False)

@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from harness import CANNOT, aviary, earlier
+from harness import aviary, earlier
 
 from . import managed
 
@@ -45,8 +45,6 @@ def test_a_backup_is_restored(site, faults, release):
 @pytest.mark.old_binary
 def test_running_members_are_replaced_one_by_one(site, faults):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    if aviary.run("invite", "--help", executable=executable).stdout.count("aviary invite") == 0:
-        pytest.skip(f"{CANNOT} run a managed ensemble of a release before 0.4")
     *members, new = site.nodes
     for node in members:
         earlier.runs(node, executable)
@@ -60,5 +58,5 @@ def test_running_members_are_replaced_one_by_one(site, faults):
         for each in members:
             managed.check(each, site.issuer, expected)
             assert each.run("get", "/upgraded") == node.folder.name
-            assert "0.5" not in expected or "rolling" in each.run("history", "/upgraded", "-n", 1)
+            assert "rolling" in each.run("history", "/upgraded", "-n", 1)
     managed.check_changes(members[0], site.issuer, expected, faults)

@@ -4,7 +4,7 @@ import functools
 import os
 
 import pytest
-from harness import CANNOT, aviary, earlier
+from harness import aviary, earlier
 from harness.aviary import ROOT
 from harness.documents import blocks
 from harness.waiting import eventually
@@ -112,8 +112,6 @@ def test_a_link_to_a_missing_configuration_stays(machine):
 def test_the_package_of_a_release_is_upgraded_with_its_own_member(machine, shared):
     executable = os.environ["AVIARY_OLD_BINARY"]
     version = earlier.version_of(executable)
-    if version < (0, 4):
-        pytest.skip(f"{CANNOT} run `init` of a release before 0.4")
     packages.make_earlier(".".join(map(str, version)), executable, shared / "release")
     install(machine, "release")
     configuration = make_member(machine)

@@ -1,4 +1,4 @@
-"""This version offers all that each release has offered."""
+"""This version offers all that the baseline has."""
 
 import copy
 import json
@@ -8,31 +8,23 @@ import pytest
 from harness import aviary
 
 from .declared import Document
-from .offers import RELEASES, missing, recorded, shape, text_of
+from .offers import missing, recorded, shape, text_of
 from .record import collect
 
 OPENAPI = json.loads((aviary.ROOT / "openapi/aviary.json").read_text())
 
 
-@pytest.fixture(scope="module")
-def offered(make_shared_ensemble):
-    return collect(make_shared_ensemble(client_ports=True, start=False))
+def test_nothing_is_gone(make_shared_ensemble):
+    offered = collect(make_shared_ensemble(client_ports=True, start=False))
+    if gone := missing(recorded("offers"), offered):
+        pytest.fail(f"released programs rely on:\n{text_of(gone)}", pytrace=False)
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_nothing_is_gone(offered, release):
-    withdrawn = recorded(release, "withdrawn")
-    assert missing(withdrawn, offered) == withdrawn
-    if gone := missing(recorded(release), offered) - withdrawn:
-        pytest.fail(f"programs for {release} rely on:\n{text_of(gone)}", pytrace=False)
-
-
-@pytest.mark.parametrize("release", RELEASES)
 @pytest.mark.parametrize("source", ["file", "flags", "variables"])
-def test_the_settings_are_accepted_with_their_defaults(tmp_path, release, source):
+def test_the_settings_are_accepted_with_their_defaults(tmp_path, source):
     values = {
         subject.removeprefix("setting "): fact.removeprefix("default=")
-        for subject, fact in recorded(release)
+        for subject, fact in recorded("offers")
         if subject.startswith("setting ") and fact.startswith("default=") and ".N" not in subject
     }
     assert len(values) > 20

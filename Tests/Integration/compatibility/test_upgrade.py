@@ -130,15 +130,18 @@ def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
         old.start().wait_ready()
     first = ensemble.leader().http.put(znode("/a"), "1", **bearer(token)).expect(201).json["zxid"]
     ensemble.leader().http.put(znode("/a"), "2", **bearer(token)).expect(200)
-    lines = ensemble.leader().http.get("/v1/history?path=/a", **bearer(token)).json["transactions"]
-    assert [line["author"] for line in lines] == ["admin-token"] * 2
+
+    def authors(member):
+        lines = member.http.get("/v1/history?path=/a", **bearer(token)).expect(200).json["transactions"]
+        return [line["author"] for line in lines]
+
+    assert authors(ensemble.leader()) == ["admin-token"] * 2
     # It reads them from its log, and then gets their history from the others.
-    losses = [[], ["version-2", "aviary-history"]]
-    # Since 0.2, members prove themselves in another way, so 0.1 gets no history from them.
-    for lost in losses[: 1 if old.view()["version"] == "0.1.0" else 2]:
+    for lost in [[], ["version-2", "aviary-history"]]:
         ensemble.wait_equal()
         old.kill()
         for name in lost:
             shutil.rmtree(old.data / name)
         old.start().wait_ready()
         eventually(lambda: old.http.get(znode("/a", at=first, raw=True)).text == "1", "it has the history")
+        assert authors(old) == ["admin-token"] * 2

@@ -4,7 +4,7 @@ import os
 import time
 
 import pytest
-from harness import CANNOT, earlier
+from harness import earlier
 from harness.waiting import eventually
 from operations.handover import Logs
 
@@ -16,8 +16,6 @@ pytestmark = pytest.mark.old_binary
 @pytest.mark.parametrize("old", [2, 3], ids=["successor", "follower"])
 def test_an_old_member_takes_part_in_a_handover(managed, old):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    if earlier.version_of(executable) < (0, 6):
-        pytest.skip(f"{CANNOT} mix this release with one before 0.6")
     ensemble = managed.found_in_regions("abc")
     leader, nearest, distant = ensemble
     ensemble[old].stop()

@@ -1,12 +1,11 @@
 """The manual's commands for each provider, with tokens of that provider's shape."""
 
 import json
-import os
 import re
 import uuid
 
 import pytest
-from harness import CANNOT, aviary, earlier, tls
+from harness import aviary, tls
 from harness.documents import blocks
 from harness.waiting import eventually
 from operations.managed import refused
@@ -123,22 +122,3 @@ def test_each_name_of_a_provider_has_its_own_rules(node, issuer):
     assert "jobs still trusts other keys" in node.run("access", "trust", "corp", *issuer.options)
     node.run("access", "distrust", "jobs")
     node.get(COLOR, program).expect(401)
-
-
-@pytest.mark.old_binary
-def test_a_second_name_keeps_an_older_member_out(node, three, issuer):
-    _, _, member, applicant = three
-    old = os.environ["AVIARY_OLD_BINARY"]
-    if not aviary.run("--version", executable=old).stdout.startswith("0.5"):
-        pytest.skip(f"{CANNOT} run this with another release than 0.5")
-    trust_programs(node, issuer)
-    earlier.runs(applicant, old)
-    assert "Aviary 0.6" in refused(applicant.attempt("join", node.invitation(), *applicant.place))
-    member.process.terminate()
-    earlier.runs(member, old)
-    member.process.start()
-    node.wait_for_log("needs Aviary 0.6")
-    node.run("access", "distrust", "jobs")
-    eventually(lambda: member.get("/readyz").expect(200), "the older member is back")
-    again = ("access", "trust", "jobs", issuer.url, "--audience", "other", *issuer.options[-2:])
-    assert "Aviary 0.6" in refused(node.attempt(*again))

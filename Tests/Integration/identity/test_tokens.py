@@ -1,11 +1,9 @@
 """What nodes do with JWTs, and with their issuer."""
 
 import json
-import os
 from types import SimpleNamespace
 
-import pytest
-from harness import CANNOT, aviary, earlier, tls
+from harness import tls
 from harness.access import bearer
 from harness.waiting import eventually
 from operations.managed import refused
@@ -116,21 +114,3 @@ def test_given_keys_need_no_call_and_outlast_a_rollback(founded, issuer, tmp_pat
     assert node.run("get", "/kept", "--token", issuer.token()) == "one"
     assert failed_check(node.get(COLOR, issuer.token(header={"kid": "new"}))) == "key"
     assert issuer.paths == []
-
-
-@pytest.mark.old_binary
-def test_an_older_member_cannot_drop_the_issuers(node, three, issuer):
-    old = os.environ["AVIARY_OLD_BINARY"]
-    if not aviary.run("--version", executable=old).stdout.startswith("0.4"):
-        pytest.skip(f"{CANNOT} run this with another release than 0.4")
-    third = three[2]
-    third.wait_until_current()
-    third.process.terminate()
-    earlier.runs(third, old)
-    third.process.start()
-    node.wait_for_log("needs Aviary 0.5")
-    node.run("access", "distrust", "corp")
-    eventually(
-        lambda: "not stored" in node.attempt("set", "/a", "b", "-m", "c").stderr, "it is back"
-    )
-    assert "Aviary 0.5" in refused(node.attempt("access", "trust", "corp", *issuer.options))

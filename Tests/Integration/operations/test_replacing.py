@@ -210,8 +210,6 @@ def test_removing_the_last_copy_warns(machine, faults, tmp_path, command):
 @pytest.mark.old_binary
 def test_a_member_of_an_earlier_release_is_replaced(machine):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    if earlier.version_of(executable) < (0, 4):
-        pytest.skip(f"{CANNOT} run a managed ensemble of a release before 0.4")
     old, new = machine("old"), machine("new")
     earlier.runs(old, executable)
     zxids = write_history(found(old))
@@ -220,6 +218,8 @@ def test_a_member_of_an_earlier_release_is_replaced(machine):
         members.append(replace(old, by=new))
         new.wait_for_voters(2)
     old.process.kill()
+    lines = new.get("/v1/history?path=/config").expect(200).json["transactions"]
+    assert len(lines) == len(zxids) and {line["author"] for line in lines} == {"admin-token"}
     # The earlier release reads the files that this one has fetched.
     new.process.terminate()
     earlier.runs(new, executable)

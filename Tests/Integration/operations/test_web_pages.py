@@ -10,12 +10,12 @@ from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from harness import CANNOT, aviary, documents, earlier, tls
+from harness import aviary, documents, tls
 from harness.waiting import eventually
 from playwright.sync_api import expect
 from tools.test_dashboard import examine, press, sign_in
 
-from .managed import NO_DISK_ALARM, refused, succeeded
+from .managed import NO_DISK_ALARM, succeeded
 from .recommended import RecommendedEnsemble
 
 GUIDE = "docs/guides/web-pages.md"
@@ -243,26 +243,3 @@ def test_a_login_reaches_python_and_node(founded, public, tmp_path, has_other_ca
             subprocess.check_output(command, env=variables, cwd=aviary.ROOT / "clients/python")
             == b"one\n"
         )
-
-
-@pytest.mark.old_binary
-def test_an_older_member_gets_no_message_and_no_public_subtree(three):
-    a, _, c, d = three
-    old = os.environ["AVIARY_OLD_BINARY"]
-    if not aviary.run("--version", executable=old).stdout.startswith("0.4"):
-        pytest.skip(f"{CANNOT} run this with another release than 0.4")
-    a.run("access", "public", "/kept")
-    earlier.runs(d, old)
-    assert "Aviary 0.5" in refused(d.attempt("join", a.invitation(), *d.place))
-    c.process.terminate()
-    earlier.runs(c, old)
-    c.process.start()
-    a.wait_for_log("a public subtree needs Aviary 0.5")
-    a.run("access", "public", "/kept", "--withdraw")
-    eventually(
-        lambda: "not stored" in a.attempt("set", "/kept", "two", "-m", "why").stderr,
-        "the old member is back",
-    )
-    assert "why" not in a.run("history", "/kept", "-n", "1")
-    assert "Aviary 0.5" in refused(a.attempt("access", "public", "/kept"))
-    assert "are missing" in a.attempt("clients").stderr

@@ -1,4 +1,4 @@
-"""Python programs for 0.3 got plain floats. They give the same results with today's numbers."""
+"""Numbers that keep their spelling give the same results as plain floats."""
 
 import subprocess
 import sys
