@@ -24,14 +24,11 @@ RUN tar -xf .build/package/aviary-*-portable-*.tar.gz -C /opt
 FROM debian:bookworm-slim
 COPY --from=build /source/.build/package/*.deb /package/
 # The user gets a fixed number, so that volumes work with every version of the image.
-# aviary-healthcheck is the name that probes for earlier versions use.
 RUN groupadd --gid 7181 aviary \
     && useradd --uid 7181 --gid 7181 --home-dir /var/lib/aviary --shell /usr/sbin/nologin aviary \
     && apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends ca-certificates curl /package/aviary_*.deb \
-    && rm -rf /var/lib/apt/lists/* /package \
-    && printf '#!/bin/sh\nexec aviary health\n' >/usr/local/bin/aviary-healthcheck \
-    && chmod 755 /usr/local/bin/aviary-healthcheck
+    && rm -rf /var/lib/apt/lists/* /package
 # For other images: COPY --from=aviary /opt/aviary /opt/aviary
 COPY --from=build /opt/aviary /opt/aviary
 # A number, because Kubernetes cannot tell from a name that the user is not root.

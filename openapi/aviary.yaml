@@ -2827,17 +2827,6 @@ paths:
       operationId: getRecoveryReport
       summary: What a held node would lose if it replaced its data with the quorum's state.
       security: [{}, {admin: []}]
-      parameters:
-        - name: limit
-          in: query
-          deprecated: true
-          description: Deprecated. The most `entries`.
-          schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
-        - name: cursor
-          in: query
-          deprecated: true
-          description: Deprecated. The `next` of the previous page.
-          schema: {type: string}
       responses:
         '200':
           description: The report.
@@ -2919,14 +2908,6 @@ paths:
               additionalProperties: false
               properties:
                 reason: {type: string, description: Is written to `recovery.audit`.}
-                action:
-                  description: Deprecated. `adopt-local` gets 409 `replaced`.
-                  type: string
-                  enum: [adopt-quorum, adopt-local]
-                dead:
-                  description: Deprecated. Only for `adopt-local`.
-                  type: array
-                  items: {type: integer}
       responses:
         '202':
           description: The node restarts and replaces its data with the quorum's state.
@@ -2942,184 +2923,6 @@ paths:
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '428': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-    delete:
-      tags: [recovery]
-      operationId: lowerRecoveryFlag
-      deprecated: true
-      summary: Remove a file `flags/force_recovery` that was not used yet; deprecated.
-      security: [{}, {admin: []}]
-      responses:
-        '204': {description: There is no such file any more.}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-
-  /v1/recovery/detached:
-    parameters:
-      - $ref: '#/components/parameters/requestID'
-      - $ref: '#/components/parameters/timeout'
-      - $ref: '#/components/parameters/requestTimeout'
-      - $ref: '#/components/parameters/session'
-    get:
-      tags: [recovery]
-      operationId: listDetached
-      deprecated: true
-      summary: The files that repairs have set aside; deprecated.
-      security: [{}, {admin: []}]
-      responses:
-        '200':
-          description: The oldest first.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/DetachedList'}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-
-  /v1/recovery/detached/{id}:
-    parameters:
-      - $ref: '#/components/parameters/requestID'
-      - {name: id, in: path, required: true, description: The `id` in the list., schema: {type: integer, minimum: 1}}
-      - $ref: '#/components/parameters/timeout'
-      - $ref: '#/components/parameters/requestTimeout'
-      - $ref: '#/components/parameters/session'
-    delete:
-      tags: [recovery]
-      operationId: deleteDetached
-      deprecated: true
-      summary: Delete files that were set aside; deprecated.
-      security: [{}, {admin: []}]
-      responses:
-        '204': {description: They are deleted.}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '404': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-
-  /v1/recovery/detached/{id}/restore:
-    parameters:
-      - $ref: '#/components/parameters/requestID'
-      - {name: id, in: path, required: true, description: The `id` in the list., schema: {type: integer, minimum: 1}}
-      - $ref: '#/components/parameters/timeout'
-      - $ref: '#/components/parameters/requestTimeout'
-      - $ref: '#/components/parameters/session'
-    post:
-      tags: [recovery]
-      operationId: restoreDetached
-      deprecated: true
-      summary: Answers 409 `replaced`, with the commands to use; deprecated.
-      security: [{}, {admin: []}]
-      responses:
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '409': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-
-  /v1/restore:
-    get:
-      tags: [backup]
-      operationId: readRestore
-      deprecated: true
-      summary: This node's running restore, and its last one; deprecated.
-      security: [{}, {admin: []}]
-      parameters:
-        - $ref: '#/components/parameters/requestID'
-        - $ref: '#/components/parameters/timeout'
-        - $ref: '#/components/parameters/requestTimeout'
-        - $ref: '#/components/parameters/session'
-      responses:
-        '200':
-          description: What this node has done since its start.
-          headers:
-            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Restore'}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-    post:
-      tags: [backup]
-      operationId: beginRestore
-      deprecated: true
-      summary: Close all sessions, and give the whole tree the state of a snapshot; deprecated.
-      description: |
-        Values, modes, ACLs and quotas become those of the file, in several transactions. The response
-        comes at the end. Clients are not blocked meanwhile: they see the steps, and what they write
-        may stay. An interrupted restore fails, and is not continued: send it again.
-      parameters:
-        - $ref: '#/components/parameters/requestID'
-        - $ref: '#/components/parameters/message'
-        - $ref: '#/components/parameters/timeout'
-        - $ref: '#/components/parameters/requestTimeout'
-        - $ref: '#/components/parameters/session'
-      requestBody:
-        description: A snapshot file, as from `GET /v1/snapshots/{zxid}`.
-        required: true
-        content:
-          application/octet-stream:
-            schema: {type: string, format: binary}
-      security: [{}, {admin: []}]
-      responses:
-        '202':
-          description: The restore is finished.
-          headers:
-            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
-            Location: {$ref: '#/components/headers/location'}
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/RestoreBegun'}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '404': {$ref: '#/components/responses/Problem'}
-        '409': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
-        '413': {$ref: '#/components/responses/Problem'}
-        '415': {$ref: '#/components/responses/Problem'}
-        '429': {$ref: '#/components/responses/Busy'}
-        '501': {$ref: '#/components/responses/Problem'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-        '504': {$ref: '#/components/responses/Problem'}
-        '507': {$ref: '#/components/responses/Problem'}
-    delete:
-      tags: [backup]
-      operationId: abortRestore
-      deprecated: true
-      summary: End this node's running restore after its present step; deprecated.
-      security: [{}, {admin: []}]
-      parameters:
-        - $ref: '#/components/parameters/requestID'
-        - $ref: '#/components/parameters/timeout'
-        - $ref: '#/components/parameters/requestTimeout'
-        - $ref: '#/components/parameters/session'
-      responses:
-        '204':
-          description: What was changed stays changed.
-          headers:
-            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
-        '400': {$ref: '#/components/responses/Problem'}
-        '401': {$ref: '#/components/responses/Problem'}
-        '403': {$ref: '#/components/responses/Problem'}
-        '404': {$ref: '#/components/responses/Problem'}
-        '410': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -4787,9 +4590,6 @@ components:
         onlyNote:
           description: True for a folder in which only the note about its keys changes.
           type: boolean
-        thenMzxid:
-          description: Deprecated. Its `mzxid` in the earlier state.
-          allOf: [{$ref: '#/components/schemas/Zxid'}]
         recreated:
           description: >-
             The znode is deleted and created again, because its mode differs, or the mode of a znode
@@ -5606,11 +5406,8 @@ components:
                       type: [integer, 'null']
             thresholds:
               type: object
-              required: [maxLostTransactions, maxTruncatedTransactions]
+              required: [maxLostTransactions]
               properties:
-                maxTruncatedTransactions:
-                  description: Deprecated. The same as `maxLostTransactions`.
-                  type: integer
                 maxLostTransactions:
                   description: >-
                     How many committed transactions the node may discard without the permission of
@@ -5618,8 +5415,7 @@ components:
                   type: integer
     RecoveryReport:
       type: object
-      required: [node, digest, cause, detail, mine, theirs, common, lost, transactions,
-        droppedTransactions, droppedThrough, conflicting, entries, next]
+      required: [node, digest, cause, detail, mine, theirs, common, lost, transactions]
       properties:
         node: {type: integer}
         digest: {type: string, pattern: '^[0-9a-f]{64}$'}
@@ -5664,83 +5460,12 @@ components:
                 description: The paths that the transaction changed; at most 10.
                 type: array
                 items: {type: string}
-        droppedTransactions:
-          description: Deprecated. `lost`, or else the number of `transactions`.
-          type: integer
-        droppedThrough: {type: [string, 'null'], description: Deprecated. The last of them.}
-        conflicting: {type: integer, description: Deprecated. The number of entries on all pages.}
-        entries:
-          description: Deprecated. One for each path in `transactions`. Trees are not compared.
-          type: array
-          items:
-            type: object
-            required: [kind, path, mine, theirs]
-            properties:
-              kind: {type: string, enum: [conflicting]}
-              path: {type: string}
-              mine: {type: [string, 'null'], description: The last transaction that changed it.}
-              theirs: {type: [string, 'null'], description: Always null.}
-        next: {type: [string, 'null'], description: Deprecated. The `cursor` of more entries.}
     RecoveryOrder:
       type: object
       required: [state, report]
       properties:
         state: {type: string, enum: [repairing]}
         report: {type: string}
-        action: {type: string, description: Deprecated. Always `adopt-quorum`.}
-    DetachedList:
-      type: object
-      required: [detached]
-      properties:
-        detached:
-          type: array
-          items:
-            type: object
-            required: [id, time, cause, bytes, files]
-            properties:
-              id: {type: integer}
-              time: {type: integer, format: int64, description: Milliseconds since 1970.}
-              cause:
-                type: [string, 'null']
-                enum: [damaged-snapshot, damaged-log, truncation, received-state, lost-transactions,
-                  unused, adopted-quorum, replaced-ensemble, null]
-              bytes: {type: integer, format: int64}
-              files: {type: array, items: {type: string}}
-    RestoreBegun:
-      type: object
-      required: [id, node, snapshot, startedAt]
-      properties:
-        id: {type: string}
-        node: {type: integer}
-        snapshot: {$ref: '#/components/schemas/Zxid'}
-        startedAt: {type: integer, format: int64}
-        warning: {type: string, description: How a restore differs from that of version 0.1.}
-    RestoreEnded:
-      allOf:
-        - $ref: '#/components/schemas/RestoreBegun'
-        - type: object
-          required: [outcome, zxid]
-          properties:
-            outcome: {enum: [finished, aborted], description: A restore that has failed is `aborted`.}
-            zxid: {type: [string, 'null'], description: The restored state; null if it was aborted.}
-    Restore:
-      type: object
-      required: [state, restore, progress, last]
-      properties:
-        state: {enum: [none, restoring]}
-        restore:
-          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/RestoreBegun'}]
-        progress:
-          oneOf:
-            - type: 'null'
-            - type: object
-              required: [done, total, problem]
-              properties:
-                done: {type: integer}
-                total: {type: integer}
-                problem: {type: [string, 'null'], description: Always null.}
-        last:
-          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/RestoreEnded'}]
     History:
       type: object
       required: [oldest]
@@ -6008,10 +5733,6 @@ components:
         - bad-snapshot
         - not-held
         - no-report
-        - no-detachment
-        - no-restore
-        - restore-running
-        - replaced
         - fence-lost
         - failed-dependency
         - session-expired

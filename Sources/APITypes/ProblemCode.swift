@@ -150,15 +150,6 @@ package final class ProblemCode: Equatable, Sendable {
         "The node is not waiting for the decision of an administrator.")
     package static let noReport = ProblemCode(
         "no-report", 404, "No report", "The node is not held, so there is nothing to report.")
-    package static let noDetachment = ProblemCode(
-        "no-detachment", 404, "No such files", "No files are set aside under this number.")
-    package static let noRestore = ProblemCode(
-        "no-restore", 404, "No restore", "This node is not restoring a snapshot.")
-    package static let restoreRunning = ProblemCode(
-        "restore-running", 409, "Restore is running", "This node is restoring another snapshot.")
-    package static let replaced = ProblemCode(
-        "replaced", 409, "Replaced by commands",
-        "This request of version 0.1 could lose writes. The detail names the commands to use.")
     package static let fenceLost = ProblemCode(
         "fence-lost", 412, "Lock not held",
         "You no longer hold this lock. Nothing was written.")
@@ -372,7 +363,7 @@ extension ProblemCode: CaseIterable {
         notEmpty, ephemeralParent, modeMismatch, owned, contended, noOutcome, alreadyCommitted,
         keyCancelled, keyReused, slotLost, noQuota, quotaOverlap, tooStale, held, snapshotRunning,
         noSnapshot,
-        badSnapshot, notHeld, noReport, noDetachment, noRestore, restoreRunning, replaced,
+        badSnapshot, notHeld, noReport,
         fenceLost, failedDependency, sessionExpired, sessionMoved,
         notEnabled, noMember, memberExists, badMembers, staticMembers, changeInProgress,
         wouldLoseQuorum, cannotLead,

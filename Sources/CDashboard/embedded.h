@@ -92,8 +92,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/http/backup.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','/','c','l','u','s','t','e','r','.','m','d','\n',
 #embed "../../docs/reference/http/cluster.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','/','d','e','p','r','e','c','a','t','e','d','.','m','d','\n',
-#embed "../../docs/reference/http/deprecated.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','/','d','o','c','u','m','e','n','t','s','.','m','d','\n',
 #embed "../../docs/reference/http/documents.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','h','t','t','p','/','e','v','e','n','t','s','.','m','d','\n',
@@ -426,15 +424,6 @@ static const unsigned char file_client_time_js[] = {
 static const unsigned char file_client_token_js[] = {
 #embed "../../clients/javascript/client/token.js"
 };
-static const unsigned char file_recovery_md[] = {
-#embed "../../docs/operations/recovery.md"
-};
-static const unsigned char file_members_md[] = {
-#embed "../../docs/operations/members.md"
-};
-static const unsigned char file_disks_md[] = {
-#embed "../../docs/reference/data-directory.md"
-};
 static const unsigned char file_codemirror_js[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.js"
 };
@@ -545,9 +534,6 @@ static const struct file files[] = {
     {"/client/subscriptions.js", file_client_subscriptions_js, sizeof file_client_subscriptions_js},
     {"/client/time.js", file_client_time_js, sizeof file_client_time_js},
     {"/client/token.js", file_client_token_js, sizeof file_client_token_js},
-    {"recovery.md", file_recovery_md, sizeof file_recovery_md},
-    {"members.md", file_members_md, sizeof file_members_md},
-    {"disks.md", file_disks_md, sizeof file_disks_md},
     {"codemirror.js", file_codemirror_js, sizeof file_codemirror_js},
     {"codemirror.css", file_codemirror_css, sizeof file_codemirror_css},
     {"codemirror-json.js", file_codemirror_json_js, sizeof file_codemirror_json_js},

@@ -38,8 +38,6 @@ struct Handlers: Sendable {
     let snapshots: SnapshotsResource
     let recovery: RecoveryResource
     let pages: StaticResources
-    let oldRecovery: DeprecatedRecoveryResource
-    let oldRestore: DeprecatedRestoreResource
 
     init(
         context: GatewayContext, admission: AdmissionControl, responder: Responder,
@@ -113,7 +111,5 @@ struct Handlers: Sendable {
         snapshots = SnapshotsResource(node: node, snapshots: catalog, downloads: downloads)
         recovery = RecoveryResource(node: node, options: options)
         pages = StaticResources(node: node, gate: admission.gate, access: context.access)
-        oldRecovery = DeprecatedRecoveryResource(node: node)
-        oldRestore = DeprecatedRestoreResource(node: node, trees: trees)
     }
 }

@@ -8,9 +8,7 @@ extension Resource {
     /// test compares the two.
     ///
     /// The resources with the most requests come first, because the list is searched in this order.
-    package static let all: [Resource] = current + deprecated
-
-    private static let current: [Resource] = [
+    package static let all: [Resource] = [
         Resource(
             "/v1/znodes/{path}", metric: "znodes",
             .get(
@@ -284,9 +282,7 @@ extension Resource {
             .get({ $0.recovery.readRecovery }, parameters: [], traits: .administrative)),
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
-            .get(
-                { $0.recovery.readReport }, parameters: ["limit", "cursor"], traits: .administrative
-            )),
+            .get({ $0.recovery.readReport }, parameters: [], traits: .administrative)),
         Resource(
             "/v1/recovery/tree", metric: "recovery-tree",
             .get(
@@ -294,10 +290,7 @@ extension Resource {
                 traits: [.administrative, .unconditional, .audited])),
         Resource(
             "/v1/recovery/flag", metric: "recovery-flag",
-            .put({ $0.recovery.raiseFlag }, parameters: [], traits: [.json, .administrative]),
-            .delete(
-                { $0.oldRecovery.lowerFlag }, parameters: [],
-                traits: [.administrative, .unconditional])),
+            .put({ $0.recovery.raiseFlag }, parameters: [], traits: [.json, .administrative])),
         Resource("/v1/openapi.json", metric: "openapi", .get({ $0.pages.openAPI })),
         Resource(
             "/v1/problems/{code}", metric: "problems", .get({ $0.pages.explainProblem })),

@@ -226,17 +226,10 @@ package final class RecoveryCoordinator: Sendable {
 
     package func detachments() throws(StorageError) -> [Detachment] { try directory.detachments() }
 
-    /// - Returns: False if there is no such detachment.
-    package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
-        guard try directory.purger.removeDetachment(number) else { return false }
-        try appendToAuditLog("deleted the detached files \(number)")
-        return true
-    }
-
     private var flagPath: String { dataDirectory + "/flags/force_recovery" }
 
     /// The first line of `flags/force_recovery`; nil if the file does not exist.
-    package func readFlagFile() throws(StorageError) -> String? {
+    private func readFlagFile() throws(StorageError) -> String? {
         guard try disk.exists(flagPath), let bytes = try disk.content(of: flagPath) else {
             return nil
         }
@@ -244,7 +237,7 @@ package final class RecoveryCoordinator: Sendable {
     }
 
     /// Removes the file `flags/force_recovery`, so that it is used only once.
-    package func removeFlagFile() throws(StorageError) {
+    private func removeFlagFile() throws(StorageError) {
         try disk.removeIfPresent(flagPath)
         try disk.syncDirectory(dataDirectory + "/flags")
     }

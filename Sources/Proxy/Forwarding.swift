@@ -22,7 +22,7 @@ struct Forwarding: Sendable {
 
     /// These concern one node, and the proxy does not say which one it asks.
     private static let routesOfOneNode: [String] = [
-        "/metrics", "/commands", "/v1/recovery", "/v1/restore",
+        "/metrics", "/commands", "/v1/recovery",
     ]
     /// These headers concern only the connection to the proxy, or other programs on loopback.
     private static let localHeaders: Set<String> = [

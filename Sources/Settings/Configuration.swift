@@ -39,7 +39,6 @@ package struct Configuration: Sendable {
     package var retention = RetentionPolicy()
     package var backup = Backup()
     package var output = Output()
-    var deprecated = Deprecated()
     /// The value of each key that was set, as it was written.
     package var texts: [String: String] = [:]
     /// Whether there are no lines `server.N`, and `members` come from `aviary.members`.

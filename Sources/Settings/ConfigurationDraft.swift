@@ -42,7 +42,6 @@ extension ConfigurationDraft {
         if configuration.ensemble.isManaged { applyManaged() }
         collectProblem { draft throws(ConfigurationError) in try draft.finishSessions() }
         collectProblem { draft throws(ConfigurationError) in try draft.finishEnsemble() }
-        applyDeprecated()
         finishClientPort()
         checkSecurity()
         collectProblem { draft throws(ConfigurationError) in try draft.checkWebCertificate() }

@@ -53,7 +53,7 @@ enum Roles {
                     "/v1/quotas", "/v1/documents", "/v1/undo", "/v1/rollbacks", "/v1/forget")
             case "Bearer owner":
                 !isBelow(
-                    "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers", "/v1/restore",
+                    "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers",
                     "/v1/access", "/v1/public", "/v1/clients", "/v1/issuers", "/v1/rules")
                     && !["b", "e", "l", "q"].contains { other in
                         isBelow(

@@ -50,7 +50,7 @@ import Testing
     @Test(arguments: [
         ("GET /", "Host: example.org:7180", 421), ("GET /", "Host: 127.0.0.1.example.org", 421),
         ("GET /metrics", "Accept: */*", 403), ("GET /commands/stat", "Accept: */*", 403),
-        ("PUT /v1/recovery/flag", "Accept: */*", 403), ("POST /v1/restore", "Accept: */*", 403),
+        ("PUT /v1/recovery/flag", "Accept: */*", 403),
         ("TRACE /", "Accept: */*", 405), ("GET /v1/znodes/a", "Request-Timeout: soon", 400),
     ])
     func `some requests never leave`(line: String, field: String, status: Int) {

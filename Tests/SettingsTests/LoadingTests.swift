@@ -151,7 +151,6 @@ import Zab
             #expect(interval == nil || interval == .seconds(60))
             let retention = configuration.retention.statedHistoryTime.take()
             #expect(retention == nil || retention == .seconds(7 * 86_400))
-            configuration.deprecated = Configuration.Deprecated()
             #expect("\(configuration)" == "\(Configuration())", "\(key.name)")
         }
     }

@@ -17,7 +17,7 @@ _PART = re.compile(r"^<!-- generated: (.+) -->\n(?:(?!<!-- ).*\n)*(<!-- end -->)
 def resource_pages() -> list[Path]:
     """The pages that describe resources, the most used first."""
     names = ["znodes", "documents", "transactions", "events", "sessions"]
-    names += ["backup", "cluster", "access", "deprecated"]
+    names += ["backup", "cluster", "access"]
     return [FOLDER / f"http/{name}.md" for name in names]
 
 

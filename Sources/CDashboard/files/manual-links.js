@@ -6,20 +6,13 @@ import { anchorOf } from './markdown.js'
 
 export const indexPath = 'docs/README.md'
 
-/** The addresses of Aviary 0.5. A node serves the same pages as `/dashboard/NAME.md`. */
-const shortNames = new Map([
-  ['recovery', 'docs/operations/recovery.md'],
-  ['members', 'docs/operations/members.md'],
-  ['disks', 'docs/reference/data-directory.md'],
-])
-
 /** @param {string} path */
 export const addressOf = (path, anchor = '') => `#/help/${path}${anchor && '#' + anchor}`
 
 /** @param {string} address such as `#/help/docs/guides/locks.md#fencing` @returns {Place} */
 export function placeAt(address) {
   const [name, anchor = ''] = address.replace(/^#\/help\/?/, '').split('#').map(decoded)
-  return { path: shortNames.get(name) ?? (name || indexPath), anchor }
+  return { path: name || indexPath, anchor }
 }
 
 /** @param {string} target of a relative link @param {string} from the path of its page @returns {Place} */

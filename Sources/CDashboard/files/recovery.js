@@ -28,7 +28,7 @@ export function showRecovery(main, signal) {
   const cards = state.cluster.members.map(({ id }) => nodeCard(id, signal))
   main.append(
     h('section.summary', h('div', h('h1', 'Recovery'),
-      h('p', 'Nodes repair themselves. A node is held, and waits for you, only if a repair would discard too much. ', h('a', { href: '#/help/recovery' }, 'Read the manual'))),
+      h('p', 'Nodes repair themselves. A node is held, and waits for you, only if a repair would discard too much. ', h('a', { href: '#/help/docs/operations/recovery.md' }, 'Read the manual'))),
       curlButton(() => '/v1/recovery')),
     h('div.stack', cards))
 }

@@ -25,7 +25,7 @@ export function showReference(main, signal) {
 }
 
 /**
- * A card for each tag, in the document's order, and a folded one for the deprecated operations.
+ * A card for each tag, in the document's order.
  * @param {any} api
  */
 function groups(api) {
@@ -76,7 +76,7 @@ function groups(api) {
 
   /** @param {any} tag */
   const group = ({ name, description, 'x-displayName': title = name }) => h('section.card', { 'aria-label': title },
-    h('h2', title), h('p.muted', inline(description)), rows(each => !each.deprecated && each.tags[0] === name))
+    h('h2', title), h('p.muted', inline(description)), rows(each => each.tags[0] === name))
 
-  return [api.tags.map(group), h('details.card', h('summary', h('h2', 'Deprecated')), rows(each => each.deprecated))]
+  return api.tags.map(group)
 }

@@ -97,9 +97,6 @@ package struct TreePreview {
         }) {
             json.member("protected", true)
         }
-        // Deprecated. The znodes in JSON lines have no zxids.
-        let then = difference.targetTree.stat(of: row.path)?.mzxid
-        json.member("thenMzxid", ifPresent: then == .zero ? nil : then)
         if row.isRecreated { json.member("recreated", true) }
         json.member("reason", ifPresent: row.reason?.rawValue)
     }

@@ -208,7 +208,6 @@ extension PrometheusText {
         ]
         beginFamily("aviary_zxid_sequence", "The lower half of a zxid: served, logged, on disk.")
         for (state, zxid) in zxids { sample(labels: [("state", state)], zxid.counter) }
-        deprecatedCounters(of: zxids)
         beginFamily("aviary_zxid_epoch", "The upper half of a zxid: served, logged, on disk.")
         for (state, zxid) in zxids { sample(labels: [("state", state)], zxid.epoch) }
         singleSampleMetric(

@@ -45,7 +45,6 @@ struct RecoveryResource: Sendable {
                 }
                 json.object("thresholds") { json in
                     json.member("maxLostTransactions", options.maxLostTransactions)
-                    json.member("maxTruncatedTransactions", options.maxLostTransactions)
                 }
                 json.member("report", view.report)
             })
@@ -55,14 +54,13 @@ struct RecoveryResource: Sendable {
     func readReport(_ call: Call) throws(Problem) -> Reply {
         let condition = try ReadCondition(headers: call.headers)
         guard let document = reportDocument() else { throw Problem(.noReport) }
-        let (zxid, page) = (node.servedZxid, try DeprecatedRecoveryResource.page(call.query))
+        let zxid = node.servedZxid
         if let known = try call.notModifiedResponse(document.tag, condition, zxid: zxid) {
             return .now(known)
         }
         return .now(
             call.json(zxid: zxid, tag: document.tag, reserving: 1_024) { json in
                 document.write(of: node.id, to: &json)
-                DeprecatedRecoveryResource.write(document.report, page, to: &json)
             })
     }
 
@@ -93,7 +91,6 @@ struct RecoveryResource: Sendable {
         return .now(
             call.json(status: 202, zxid: node.servedZxid) { json in
                 json.member("state", "repairing")
-                json.member("action", "adopt-quorum")
                 json.member("report", document.digest)
             })
     }
@@ -101,8 +98,7 @@ struct RecoveryResource: Sendable {
     private static func parseReason(_ body: [UInt8]) throws(Problem) -> String {
         if JSONObject.isAbsent(body) { return "" }
         let form = #"The body must be {"reason":"…"}."#
-        let object = try JSONObject(body, ["reason", "action", "dead"], else: form)
-        try DeprecatedRecoveryResource.checkAction(of: object)
+        let object = try JSONObject(body, ["reason"], else: form)
         guard let reason = object["reason"] else { return "" }
         guard case .string(let text) = reason else { throw Problem(.badRequest, form) }
         return String(decoding: text, as: UTF8.self)

@@ -37,7 +37,6 @@ struct TreeBody {
     ///   - path: The path of the file.
     ///   - disk: The disk with the file.
     ///   - top: The znode at which the imported subtree begins.
-    ///   - mustBeSnapshot: Whether JSON lines are refused.
     ///   - extraBytes: `GatewayOptions.extraBytes`.
     ///   - isOwners: Whether the limits of an owner apply.
     ///   - share: Gets the memory of the tree while it grows.
@@ -45,7 +44,7 @@ struct TreeBody {
     /// - Throws: `too-large`; `bad-snapshot` for a snapshot file; `bad-request`, `bad-path`,
     ///   `bad-acl` and `forbidden` for JSON lines.
     static func read(
-        _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false,
+        _ path: String, on disk: any Disk, at top: ZnodePath,
         extraBytes: Int = 0, isOwners: Bool = false, share: TreeBudget.Share? = nil
     ) throws(Problem) -> (tree: DataTree, top: SubtreeRootEntry) {
         let file = try mappingStorageErrors { () throws(StorageError) in try disk.open(path, .read)
@@ -54,7 +53,7 @@ struct TreeBody {
         // The tree may use a quarter of the memory. The served tree has the same limit.
         let maxBytes = min(
             ProcessMemory(on: disk).plan.treeBytes, isOwners ? 2 * OwnerAccess.limits.bytes : .max)
-        if mustBeSnapshot || magic.elementsEqual("ZKSN".utf8) {
+        if magic.elementsEqual("ZKSN".utf8) {
             if isOwners {
                 throw Problem(.forbidden, "Only an administrator can import a snapshot.")
             }

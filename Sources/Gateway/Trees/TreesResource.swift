@@ -173,16 +173,15 @@ struct TreesResource: Sendable {
     }
 
     /// Reads an uploaded body, and removes its file. The caller must keep `share` as long as the tree.
-    func tree(
-        in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false,
-        isOwners: Bool = false
+    private func tree(
+        in upload: UploadFile, at path: ZnodePath, isOwners: Bool
     ) async throws(Problem) -> (tree: DataTree, top: SubtreeRootEntry, share: TreeBudget.Share) {
         defer { upload.abandon() }
         do throws(StorageError) {
             try await upload.finish()
         } catch {
             if case .disk(let failure) = error, failure.reason == .notFound {
-                throw Problem(mustBeSnapshot ? .badSnapshot : .badRequest, "The body is empty.")
+                throw Problem(.badRequest, "The body is empty.")
             }
             throw Problem(.noSpace, "The body cannot be stored: \(error)")
         }
@@ -190,7 +189,7 @@ struct TreesResource: Sendable {
             let share = past.budget.share(
                 isAdministrator: !isOwners, servedBytes: node.served.view().liveBytes)
             let (tree, top) = try TreeBody.read(
-                upload.path, on: disk, at: path, mustBeSnapshot: mustBeSnapshot,
+                upload.path, on: disk, at: path,
                 extraBytes: options.extraBytes, isOwners: isOwners, share: share)
             return (tree, top, share)
         }

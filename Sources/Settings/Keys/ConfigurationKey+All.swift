@@ -14,7 +14,7 @@ extension ConfigurationKey {
         ("This node", identity), ("Times", timing), ("Storage", storage), ("HTTP", http),
         ("Security", security), ("Logging", output), ("History and recovery", history),
         ("Backups", backup), ("ZooKeeper's clients", clientPort),
-        ("Other keys of ZooKeeper", unsupported), ("Deprecated", deprecated),
+        ("Other keys of ZooKeeper", unsupported),
     ]
 
     private static let output: [ConfigurationKey] = [

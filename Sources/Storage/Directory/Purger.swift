@@ -181,23 +181,6 @@ package struct Purger: Sendable {
 
     // MARK: Files that were set aside
 
-    /// Deletes the files of one detachment, whatever its cause.
-    ///
-    /// - Returns: False if there is none with this number.
-    /// - Throws: `.refused` while the data are being replaced, `.disk`.
-    package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
-        var wasFound: Bool?
-        try directory.cleanups.perform(with: directory.cleanups.ticket) { () throws(StorageError) in
-            wasFound = false
-            for folder in folders.all where try disk.detachments(in: folder).contains(number) {
-                try disk.removeDetachment(at: SetAside.folder(number, in: folder))
-                wasFound = true
-            }
-        }
-        guard let wasFound else { throw .refused("the data are being replaced; try again") }
-        return wasFound
-    }
-
     /// Frees disk space: deletes the files that automatic repairs have set aside, except those of
     /// the newest TRUNC. Does nothing as long as a known loss is not repaired.
     ///

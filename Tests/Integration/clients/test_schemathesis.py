@@ -42,14 +42,6 @@ NEED_A_HELD_NODE = {"GET /v1/recovery/report", "GET /v1/recovery/tree", "PUT /v1
 # This needs the zxid of a real change. The tests in configuration/ have one.
 NEED_A_CHANGE = {"POST /v1/undo"}
 
-# These need a real snapshot, or detached files. The tests of version 0.1's programs have them.
-NEED_FILES = {
-    "POST /v1/restore",
-    "DELETE /v1/restore",
-    "DELETE /v1/recovery/detached/{id}",
-    "POST /v1/recovery/detached/{id}/restore",
-}
-
 # Random changes would end the ensemble, so its members are static. ensembles/test_reconfiguration.py
 # tests these.
 CHANGE_THE_ENSEMBLE = {
@@ -124,7 +116,7 @@ def run(make_ensemble, tmp_path):
 def test_examples_limits_and_methods(run):
     """There is no time limit, so a slow machine checks as much as a fast one."""
     succeeded = run("--phases", "examples,coverage")
-    others = NEED_A_HELD_NODE | NEED_A_CHANGE | NEED_FILES | NEED_A_SET_UP | CHANGE_THE_ENSEMBLE
+    others = NEED_A_HELD_NODE | NEED_A_CHANGE | NEED_A_SET_UP | CHANGE_THE_ENSEMBLE
     assert _operations() - succeeded <= others
 
 

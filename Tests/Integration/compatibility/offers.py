@@ -1,7 +1,7 @@
 """What an executable offers to programs, as pairs of a subject and a fact.
 
-Every fact is worded so that a program can rely on it. So a new fact breaks no program, and a missing
-one does.
+Every fact is worded so that a program can rely on it. So a new fact breaks no program, and a
+missing one does.
 """
 
 import re

@@ -1,7 +1,7 @@
 """Records the baseline: all that today's executable and clients offer.
 
-In the folder above, after `make build`: `python -m compatibility.record`. With a release's commit as
-the argument, it records that release's managed and declared data instead.
+In the folder above, after `make build`: `python -m compatibility.record`. With a release's commit
+as the argument, it records that release's managed and declared data instead.
 """
 
 import sys

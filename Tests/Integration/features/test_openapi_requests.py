@@ -64,10 +64,7 @@ def request_for(operation, stage, media_type=None):
     if operation.body:
         media_type = media_type or next(iter(operation.body["content"]))
         request.headers["Content-Type"] = media_type
-        if str(operation) == "POST /v1/restore":
-            request.body = stage.snapshot.read_bytes()
-        else:
-            request.body = copy.deepcopy(operation.body["content"][media_type]["example"])
+        request.body = copy.deepcopy(operation.body["content"][media_type]["example"])
     return request, values
 
 

@@ -27,9 +27,6 @@ REFUSALS = {
     "GET /v1/recovery/report": "no-report",
     "GET /v1/recovery/tree": "no-report",
     "PUT /v1/recovery/flag": "not-held",
-    "DELETE /v1/recovery/detached/{id}": "no-detachment",
-    "POST /v1/recovery/detached/{id}/restore": "replaced",
-    "DELETE /v1/restore": "no-restore",
 }
 
 
@@ -84,8 +81,6 @@ class Stage:
         self.http = self.member.client(headers=bearer(token_of("bob")))
         self.http.put("/v1/access").expect(200)
         self.zxid = self.http.post("/v1/snapshots").expect(201).json["zxid"]
-        self.snapshot = folder / "snapshot"
-        self.snapshot.write_bytes(self.http.get(f"/v1/snapshots/{self.zxid}").expect(200).body)
 
     def prepare(self, operation):
         """Makes what the example needs. Returns values for the parameters without an example."""

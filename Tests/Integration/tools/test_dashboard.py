@@ -355,7 +355,7 @@ def test_a_page_from_another_machine_sends_nothing_to_loopback(make_ensemble, vi
 def test_a_held_node(make_ensemble, visit):
     ensemble = diverged(make_ensemble())
     wait_held(ensemble[3], "would-lose")
-    expect(visit(ensemble[3], "help/recovery").locator("article h1[data-anchor]")).to_be_visible()
+    expect(visit(ensemble[3], "help/docs/operations/recovery.md").locator("article h1[data-anchor]")).to_be_visible()
     page = visit(ensemble[3], "recovery")
     expect(page.get_by_role("button", name="Rescue these writes")).to_be_in_viewport()
     expect(page.get_by_role("row", name="/lost/*")).to_contain_text(f"{LOST + 1}")

@@ -53,13 +53,7 @@ def page(stage, visit):
 
 def test_groups_filter_and_details(page):
     headings = page.get_by_role("heading", level=2)
-    expect(headings).to_have_text(
-        [*(tag["x-displayName"] for tag in DOCUMENT["tags"]), "Deprecated"]
-    )
-    restore = page.locator("summary", has_text=re.compile("POST /v1/restore"))
-    expect(restore).to_be_hidden()
-    headings.last.click()
-    expect(restore).to_be_visible()
+    expect(headings).to_have_text([tag["x-displayName"] for tag in DOCUMENT["tags"]])
 
     page.get_by_role("searchbox").fill("/v1/documents")
     expect(headings).to_have_text(["Znodes and documents"])

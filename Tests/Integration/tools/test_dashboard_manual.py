@@ -65,13 +65,6 @@ def test_markdown_links_and_search(tmp_path):
     subprocess.run(["node", tests], check=True, timeout=60)
 
 
-@pytest.mark.parametrize("name", ["recovery", "members", "disks"])
-def test_old_addresses(node, visit, name):
-    title = node.http.get(f"/dashboard/{name}.md").expect(200).body.decode().splitlines()[0]
-    page = visit(node, f"help/{name}")
-    expect(page.get_by_role("heading", level=1)).to_have_text(title.removeprefix("# "))
-
-
 def test_reading_without_a_token(node, visit):
     page = visit(node, "help/docs/operations/backup.md")
     expect(page.get_by_role("status")).to_have_text("Not signed in")

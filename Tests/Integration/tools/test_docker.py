@@ -107,7 +107,6 @@ def test_the_image_starts_a_healthy_node(image, tmp_path):
     node = Process("container", image.entering("sh", "-c", command), tmp_path / "log").start()
     try:
         eventually(lambda: image.run(check) == "ready", "the node is healthy")
-        image.run(as_container(["aviary-healthcheck"]))
         assert image.run("stat -c %u /var/lib/aviary/version-2") == "7181"
     finally:
         # This ends only nsenter. The node ends with the machine.

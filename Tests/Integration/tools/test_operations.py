@@ -110,10 +110,11 @@ class TestMessages:
             eventually(writes_pending, "the write is on its way")
             threading.Timer(1, leader.process.resume).start()
 
+        follower.http.put(znode("/a")).expect(201)
         eventually(lambda: not writes_pending(), "the node's own writes are done")
         leader.process.pause()
         threading.Thread(target=resume_later).start()
-        follower.http.put(znode("/a"), "x", Request_Id="waits").expect(201)
+        follower.http.put(znode("/a"), "x", Request_Id="waits").expect(200)
         time.sleep(0.2)
 
         def slowly():
@@ -176,8 +177,7 @@ class TestMonitoring:
         node = make_ensemble(settings={"backup.directory": tmp_path})[1]
         node.http.put(znode("/a"), "x").expect(201)
         text = node.http.get("/metrics").expect(200).text
-        # The name of this gauge is from version 0.1, and promtool dislikes its ending.
-        promtool("check", "metrics", text=text.replace("aviary_zxid_counter", "aviary_zxid_low"))
+        promtool("check", "metrics", text=text)
         for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
             words = rule["expr"].translate(str.maketrans("(){[", "    ")).split()
             for name in (word for word in words if word.startswith("aviary_")):
