@@ -10,10 +10,10 @@ struct WriteSummaryTextTests {
             .map { "\($0[0]) \($0[1])" }
     }
 
-    @Test func `the report of an older node is grouped by the command`() throws {
+    @Test func `the lost writes are listed by path`() throws {
         let report = """
-            {"transactions":[{"zxid":"0000000100000001","time":1,"paths":["/a","/aviary/outcomes/1"]},
-            {"zxid":"0000000100000002","time":2,"paths":["/a","/q/0000000007"]}]}
+            {"writesByPath":[{"path":"/a","subtree":false,"writes":2,"time":2},
+            {"path":"/q","subtree":true,"writes":1,"time":2}]}
             """
         #expect(try cells(report) == ["PATH WRITES", "/a 2", "/q/* 1"])
         #expect(try cells(#"{"transactions":[],"writesByPath":[]}"#).isEmpty)

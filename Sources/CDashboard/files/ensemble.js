@@ -21,7 +21,7 @@ const mostBannersAbove = 2
 const periods = [{ label: '5 min', ms: 300_000 }, { label: '15 min', ms: 900_000 }, { label: '1 hour', ms: 3_600_000 }]
 
 /**
- * A node's rate includes its failed requests. A node before 0.8 does not count them apart.
+ * A node's rate includes its failed requests.
  * @param {string} title
  * @param {string} all
  * @param {string} failed
@@ -52,7 +52,7 @@ const smallCharts = [
 
 /** @param {HTMLElement} main @param {AbortSignal} signal */
 export function showEnsemble(main, signal) {
-  let timeline = timelineOf({ samples: [], incidents: [] })
+  let timeline = timelineOf({ now: Date.now(), samples: [], incidents: [], lanes: [], outages: [], elections: [], unknown: [] })
   let periodMs = 3_600_000
   /** @type {number | null} The pointer's place on the time axis, from 0 to 1. */
   let pointer = null
@@ -120,10 +120,7 @@ function summary(timeline) {
 }
 
 /** @param {Timeline} timeline */
-function caveat({ hasRoles, samples, outages }) {
-  if (!hasRoles) return samples.length > 0 && h('small', `Node ${state.nodeID} runs a version before 0.8, which records no roles and no outages, and counts failed requests as successes.`)
-  const older = state.cluster.members.find((/** @type {any} */ { traffic }) => traffic && traffic.failedWritesPerSecond === undefined)
-  if (older) return h('small', `Node ${older.id} runs a version before 0.8, which counts failed requests as successes.`)
+function caveat({ outages }) {
   return outages.some(outage => outage.cutOff) && h('small', '* Seen by a node that reached no majority. If the network was split, the other nodes may have taken writes.')
 }
 

@@ -14,7 +14,6 @@ import { clockTime, timeSpan } from './time-axis.js'
  * @typedef {object} Timeline
  * @property {number} now The node's clock. The browser's may differ.
  * @property {number} knownSince The beginning of the oldest record.
- * @property {boolean} hasRoles False for a node before 0.8, which has only samples and incidents.
  * @property {Sample[]} samples
  * @property {Incident[]} incidents
  * @property {Lane[]} lanes
@@ -27,15 +26,13 @@ export const sampleMs = 5000
 const hourMs = 3_600_000
 
 /**
- * @param {Pick<Timeline, 'samples' | 'incidents'> & Partial<Timeline>} json
+ * @param {Omit<Timeline, 'knownSince'>} json
  * @returns {Timeline}
  */
-export function timelineOf(json) {
-  const { samples, incidents, lanes = [], outages = [], elections = [], unknown = [] } = json
-  const now = json.now ?? (samples.length ? samples[samples.length - 1].time + sampleMs : Date.now())
+export function timelineOf({ now, samples, incidents, lanes, outages, elections, unknown }) {
   const beginnings = lanes.map(lane => lane.spans[0]?.from ?? now)
   const knownSince = Math.max(now - hourMs, Math.min(samples[0]?.time ?? now, ...beginnings))
-  return { now, knownSince, hasRoles: Boolean(json.lanes), samples, incidents, lanes, outages, elections, unknown }
+  return { now, knownSince, samples, incidents, lanes, outages, elections, unknown }
 }
 
 /**
@@ -88,7 +85,8 @@ function outageFact({ outages, knownSince, unknown }) {
 
 /** @param {Timeline} timeline */
 export function lastHourFacts(timeline) {
-  if (!timeline.hasRoles) return h('div.last-hour')
+  // No answer has arrived yet.
+  if (timeline.lanes.length === 0) return h('div.last-hour')
   const failure = firstFailure(timeline)
   const election = timeline.elections.at(-1)
   return h('div.last-hour', h('h2', 'Last hour'), h('dl.facts',

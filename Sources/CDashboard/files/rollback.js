@@ -13,15 +13,9 @@ const mostRows = 10_000
 /** How often one click plans again, while the changes stay the same. */
 const mostAttempts = 5
 
-/**
- * A node before 0.8 refuses the member `except`, also if it is empty.
- * @param {string} path @param {string} to @param {string[]} except
- */
-const bodyOf = (path, to, except) => ({ path, to, ...except.length > 0 && { except } })
-
 /** @param {string} path @param {string} to @param {string[]} except @returns {Promise<Plan>} */
 async function dryRun(path, to, except) {
-  const body = { ...bodyOf(path, to, except), dryRun: true, limit: mostRows }
+  const body = { path, to, except, dryRun: true, limit: mostRows }
   const { json, tag } = await request('rollbacks', { method: 'POST', onlyReads: true, patience: 60_000, body })
   return { inUse: [], ...json, tag, except }
 }
@@ -70,7 +64,7 @@ export async function askToRollBack({ action, path, to, moment, onApplied }) {
     let hasBegun = false
     for (let attempt = 0; attempt < mostAttempts && dialog.open && !hasBegun && isApproved(plan); attempt++) {
       try {
-        const body = { ...bodyOf(path, to, paths), atomic: plan.fits }
+        const body = { path, to, except: paths, atomic: plan.fits }
         await request('rollbacks', { method: 'POST', patience: 600_000, body, headers: { 'If-Match': plan.tag } })
         return onApplied()
       } catch (/** @type {any} */ error) {

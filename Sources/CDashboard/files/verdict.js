@@ -14,13 +14,11 @@ export function verdictOf(cluster, isConnected) {
   if (!cluster || !isConnected) {
     return { tone: 'critical', label: 'Not connected', title: 'No node answers', detail: 'These are the last figures. The page keeps trying.' }
   }
-  const { condition, electing, healthy, leader, failureTolerance } = cluster
+  const { condition, electing, leader, failureTolerance } = cluster
   const tolerance = failureTolerance ? `${plural(failureTolerance, 'node')} can fail without stopping writes.` : 'If a node fails, writes stop.'
   const detail = `Node ${leader} leads. ${tolerance}`
   if (condition === 'ok') return { tone: 'good', label: 'Healthy', title: 'Healthy', detail }
   if (condition === 'attention') return { tone: 'warning', label: 'Needs attention', title: 'Needs attention', detail }
-  // A node before 0.8 has no condition. It only says whether there is a leader.
-  if (!condition && healthy) return { tone: 'neutral', label: 'Has a leader', title: 'There is a leader', detail }
   if (electing) return { tone: 'critical', label: 'No leader', title: 'An election has just begun', detail: 'Writes wait for the new leader.' }
   return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'Writes fail. Reads may show old values.' }
 }

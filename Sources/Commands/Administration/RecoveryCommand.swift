@@ -109,11 +109,6 @@ struct RecoveryCommand: AdministrativeCommand {
             do {
                 let report = try await member.send(Request(.GET, "/v1/node"), within: .zero).json()
                 guard report["synchronized"] == .bool(true) else { continue }
-                guard report["setUp"]?["remarks"] != nil else {
-                    printNotice(
-                        "\(endpoint): this member needs Aviary 0.6 for a rescue without a login")
-                    continue
-                }
                 printNotice("node \(report[cell: "id"]) at \(endpoint) gets the rescued znodes")
                 return member
             } catch {

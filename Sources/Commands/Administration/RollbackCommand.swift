@@ -47,15 +47,9 @@ struct RollbackCommand: WritingCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let done: Answer?
-        do { done = try await rollBack(client) } catch
-            where error.code == "bad-request" && error.description.contains("unknown member")
-        {
-            throw AviaryError(
-                .usage, code: error.code,
-                "leaving paths out needs a node with Aviary 0.8; nothing was changed")
+        if let done = try await rollBack(client) {
+            show(change: try done.json(), asJSON: format.json)
         }
-        if let done { show(change: try done.json(), asJSON: format.json) }
     }
 
     private func rollBack(_ client: EnsembleClient) async throws(AviaryError) -> Answer? {
@@ -72,12 +66,7 @@ struct RollbackCommand: WritingCommand {
         // A time can mean a later zxid by now.
         let moment = try seen.json()["to"]?.string
         if yes, size.inSteps {
-            do {
-                return try await change(to: moment, except: skipped, client)
-                    .apply(ifMatch: "*", client)
-            } catch  where error.code == "bad-request" && error.outcome == .notApplied {
-                // A node of 0.7 accepts only the tag.
-            }
+            return try await change(to: moment, except: skipped, client).apply(ifMatch: "*", client)
         }
         var repetitions = 0
         var hasAskedWithoutOffer = false
@@ -186,8 +175,7 @@ struct RollbackCommand: WritingCommand {
                     json.member("to", zxid ?? to.text)
                 }
                 json.member("path", path.path)
-                // A node of 0.7 refuses this member.
-                if !skipped.isEmpty { json.member("except", skipped) }
+                json.member("except", skipped)
                 json.member("dryRun", isDryRun)
                 json.member("restoreAcl", restoreAcl)
                 json.member("atomic", !size.inSteps)

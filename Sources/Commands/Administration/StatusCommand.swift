@@ -28,7 +28,7 @@ struct StatusCommand: AdministrativeCommand {
             output(json: cluster)
         } else {
             show(
-                cluster, lastHour: await lastHour(of: cluster, client),
+                cluster, lastHour: await lastHour(client),
                 seenBy: answer.header("Aviary-Node") ?? "?")
         }
         reportMissingMembers(of: cluster, client)
@@ -78,11 +78,9 @@ struct StatusCommand: AdministrativeCommand {
     }
 
     /// The line about the last hour. Nil if there is nothing to say.
-    private func lastHour(of cluster: JSONValue, _ client: EnsembleClient) async
+    private func lastHour(_ client: EnsembleClient) async
         -> String?
     {
-        // A node of 0.7 knows no outages.
-        guard cluster["condition"] != nil else { return nil }
         do {
             let request = Request(.GET, "/v1/cluster/timeline")
             let timeline = try await client.send(request, within: .zero).json()

@@ -3,9 +3,6 @@ import Jute
 import Text
 
 extension WriteSummary {
-    /// The number of rows in the report of a held node.
-    private static let maxLostRows: Int = 50
-
     /// The writes in the report of a held node, as a table with a heading. Empty if there are none.
     static func table(ofLostWritesIn report: JSONValue) -> [[String]] {
         let rows = lostWrites(in: report).map {
@@ -15,22 +12,11 @@ extension WriteSummary {
     }
 
     private static func lostWrites(in report: JSONValue) -> [Row] {
-        if report["writesByPath"] != nil {
-            return report[all: "writesByPath"].map { row in
-                Row(
-                    path: ZnodePath(row[cell: "path"]), isSubtree: row["subtree"] == .bool(true),
-                    writes: Int(row["writes"]?.integer ?? 0), zxid: row.zxid, time: row.time)
-            }
+        report[all: "writesByPath"].map { row in
+            Row(
+                path: ZnodePath(row[cell: "path"]), isSubtree: row["subtree"] == .bool(true),
+                writes: Int(row["writes"]?.integer ?? 0), zxid: row.zxid, time: row.time)
         }
-        // A node before 0.8 lists only its newest transactions.
-        var summary = WriteSummary()
-        for transaction in report[all: "transactions"] {
-            let paths = transaction[all: "paths"].compactMap(\.string).map { ZnodePath($0) }
-            for path in paths where !SystemPath.isHidden(path, from: .root) {
-                summary.record(path, zxid: transaction.zxid, time: transaction.time)
-            }
-        }
-        return summary.rows(atMost: maxLostRows)
     }
 
     /// Says that a list from `/v1/history` is incomplete, and names the paths that each take at

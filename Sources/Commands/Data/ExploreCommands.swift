@@ -84,26 +84,20 @@ struct SizeCommand: ClientCommand {
             return [sizeText(part["bytes"]?.integer ?? 0), part[cell: "znodes"], "\(place)"]
         }
         output(table: [["SIZE", "ZNODES", "PATH"]] + rows)
-        if let rest = Self.rest(of: total, besides: listed) {
+        if let rest = Self.rest(of: total) {
             printNotice("not listed: \(rest). -n lists up to 1000 children")
         }
         warn(hidden: total["hidden"]?.integer ?? 0)
     }
 
     /// What the listed children leave out; nil if they are all.
-    private static func rest(of total: JSONValue, besides listed: [JSONValue]) -> String? {
-        if let children = total["otherChildren"]?.integer {
-            let znodes = total["otherZnodes"]?.integer ?? 0
-            return """
-                \(children) \(children == 1 ? "child" : "children"), with \(znodes) \
-                \(znodes == 1 ? "znode" : "znodes") and \(sizeText(total["otherBytes"]?.integer ?? 0))
-                """
-        }
-        // A node of version 0.7 does not say that it has cut the list.
-        let znodes = listed.reduce(total["znodes"]?.integer ?? 0) {
-            $0 &- ($1["znodes"]?.integer ?? 0)
-        }
-        return znodes > 1 ? "\(znodes - 1) of the znodes" : nil
+    private static func rest(of total: JSONValue) -> String? {
+        guard let children = total["otherChildren"]?.integer else { return nil }
+        let znodes = total["otherZnodes"]?.integer ?? 0
+        return """
+            \(children) \(children == 1 ? "child" : "children"), with \(znodes) \
+            \(znodes == 1 ? "znode" : "znodes") and \(sizeText(total["otherBytes"]?.integer ?? 0))
+            """
     }
 }
 

@@ -2,8 +2,7 @@
 
 import re
 
-# A member of 0.7 or earlier logs the first form.
-ELECTING = re.compile("looking in election, epoch|electing, epoch")
+ELECTING = re.compile("electing, epoch")
 
 
 def successor_in(logs):

@@ -136,15 +136,3 @@ def test_a_notice_does_not_change_the_verdict(node, show):
     page = show(node.cluster() | {"notices": notices}, TIMELINE)
     expect(page.locator(".banner")).to_contain_text("A certificate ends soon.")
     expect(page.get_by_role("status")).to_have_text("Healthy · via node 1")
-
-
-def test_a_node_without_a_condition_and_lanes(node, show):
-    """These are the answers of 0.7."""
-    cluster = {name: value for name, value in node.cluster().items() if name != "condition"}
-    old = {name: value for name, value in sample(5).items() if "failed" not in name}
-    page = show(cluster, {"samples": [old], "incidents": []})
-    expect(page.get_by_role("heading", level=1)).to_have_text("There is a leader")
-    expect(page.locator(".story")).to_contain_text("records no roles and no outages")
-    expect(page.locator(".story path.line").first).to_have_attribute("d", re.compile("^M"))
-    expect(page.locator(".story .now")).to_have_text(["0"])
-    expect(page.locator(".last-hour")).to_be_empty()

@@ -6,8 +6,7 @@ enum LastCopy {
     /// - Parameters:
     ///   - leaving: The member that is removed.
     ///   - staying: The members after the change.
-    ///   - cluster: The answer to `GET /v1/cluster` before the change. Nodes before 0.8 do not say
-    ///     where the members' histories begin.
+    ///   - cluster: The answer to `GET /v1/cluster` before the change.
     /// - Returns: The warning; nil if no history is known to be lost.
     static func warning(leaving: PeerID, staying: [PeerID], cluster: JSONValue) -> String? {
         func floor(of id: PeerID) -> Zxid? {
