@@ -30,8 +30,6 @@ package enum Incident: String, CaseIterable, Sendable {
     case undecided
     /// It sends a read on to another node.
     case redirecting
-    /// It runs 0.6, and refuses a slot. A proxy has passed the request to a newer node before.
-    case downgraded
 
     // The network fails.
 

@@ -67,11 +67,7 @@ struct WorldState {
             return .success(ensemble.problem(504, "outcome-unknown", outcome: .unknown))
         case .redirecting where request.method == .GET && !request.isProbe:
             return .success(ensemble.response(307, headers: [("Location", "https://z/v1/moved")]))
-        case .downgraded where (request.sentKey ?? request.addressedKey)?.nonce != nil:
-            _ = serve(request)
-            let detail = "An idempotency key has 1 to 255 characters."
-            return .success(ensemble.problem(400, "bad-request", detail: detail))
-        case .crowded, .full, .behind, .undecided, .redirecting, .downgraded:
+        case .crowded, .full, .behind, .undecided, .redirecting:
             return serve(request)
         case .lost, .cancelled:
             return loseAnswer(to: request)

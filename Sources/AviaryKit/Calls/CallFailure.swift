@@ -22,9 +22,8 @@ struct CallFailure: Error {
     }
 
     /// Decides whether a reply is a success, and if not, whether its request may be sent again.
-    /// `isAboutSlot` says whether the call's key is a later write of a slot.
     static func classify(
-        _ reply: Result<Answer, TransportFailure>, of exchange: Exchange, isAboutSlot: Bool,
+        _ reply: Result<Answer, TransportFailure>, of exchange: Exchange,
         wording: (any ErrorWording)?
     ) -> Result<Answer, CallFailure> {
         switch reply {
@@ -37,7 +36,7 @@ struct CallFailure: Error {
         case .success(let answer) where answer.status < 400:
             return .success(answer)
         case .success(let answer):
-            var failure = refusal(answer, of: exchange, isAboutSlot: isAboutSlot, wording: wording)
+            var failure = refusal(answer, of: exchange, wording: wording)
             if exchange.request.file != nil { failure.error.isTemporary = false }
             return .failure(failure)
         }
@@ -83,13 +82,8 @@ struct CallFailure: Error {
     }
 
     private static func refusal(
-        _ answer: Answer, of exchange: Exchange, isAboutSlot: Bool, wording: (any ErrorWording)?
+        _ answer: Answer, of exchange: Exchange, wording: (any ErrorWording)?
     ) -> CallFailure {
-        if isAboutSlot, KeySlots.isRefusalOfOlderNode(answer) {
-            // A proxy may have passed the write on to a newer node before.
-            let error = AviaryError(.unavailable, "it went back to 0.6", outcome: .unknown)
-            return CallFailure(temporary: error, contact: .node)
-        }
         var failure = CallFailure(AviaryError(answer, wording))
         failure.contact = .node
         let error = failure.error

@@ -185,7 +185,7 @@ struct CallState {
             keyExpiry?.noteRetention(in: answer, now: context.now)
         }
         let result = exchange.result(
-            of: reply, isAboutSlot: request.isOfSlot, settings: settings, &context)
+            of: reply, settings: settings, &context)
         // After a 401, the node gets one more request if the token file has changed.
         if case .failure(let failure) = result, let refused = failure.refusedToken,
             refused != context.tokenFile?.token, !exchange.isRepetition, request.file == nil

@@ -33,7 +33,7 @@ struct Exchange {
 
     /// Classifies the reply, and notes what the reply says about the token and the write's message.
     func result(
-        of reply: Result<Answer, TransportFailure>, isAboutSlot: Bool, settings: ClientSettings,
+        of reply: Result<Answer, TransportFailure>, settings: ClientSettings,
         _ context: inout CallContext
     ) -> Result<Answer, CallFailure> {
         if case .success(let answer) = reply,
@@ -44,7 +44,7 @@ struct Exchange {
             context.notes.append(.report("warning: \(warning)"))
         }
         switch CallFailure.classify(
-            reply, of: self, isAboutSlot: isAboutSlot, wording: settings.wording)
+            reply, of: self, wording: settings.wording)
         {
         case .success(var answer):
             if isSigned, answer.isFromNode { context.notes.append(.tokenAccepted) }

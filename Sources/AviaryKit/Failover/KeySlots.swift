@@ -29,7 +29,7 @@ final class KeySlots: Sendable {
         }
     }
 
-    /// After so long without an offer, the ensemble may have been restored or downgraded.
+    /// After so long without an offer, the ensemble may have been restored.
     private static let maxIdle: Duration = .seconds(1)
 
     private let state: Mutex<State> = Mutex(State())
@@ -56,10 +56,5 @@ final class KeySlots: Sendable {
             state.lastOffer = now
             state.free.append((next, expiry))
         }
-    }
-
-    /// Whether a node of version 0.6 has refused a slot. Such a node has not looked at the write.
-    static func isRefusalOfOlderNode(_ answer: Answer) -> Bool {
-        answer.status == 400 && answer.body.contains(Array("An idempotency key has 1 to 255".utf8))
     }
 }

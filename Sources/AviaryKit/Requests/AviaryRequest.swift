@@ -16,8 +16,6 @@ public struct AviaryRequest: Sendable {
     public private(set) var isRepeatable: Bool
     /// For how long the node may be silent. Nil for the client's default.
     public var patience: Duration?
-    /// Whether its idempotency key is a later write of a slot.
-    var isOfSlot: Bool = false
     /// Ends the call even if the request has its own `patience`.
     var deadline: ContinuousClock.Instant?
     var backoff: Backoff = Backoff()
@@ -176,9 +174,7 @@ public struct AviaryRequest: Sendable {
 
     /// Like `once`, with the next write of a slot.
     func once(through slot: KeySlots.Slot) -> Self {
-        var request = with(header: "Idempotency-Key", slot.newHeader()).repeatable()
-        request.isOfSlot = slot.number > 0
-        return request
+        with(header: "Idempotency-Key", slot.newHeader()).repeatable()
     }
 
     /// Takes the headers that tell a node whose idempotency key is meant.

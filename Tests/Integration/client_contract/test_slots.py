@@ -111,23 +111,6 @@ def test_a_clone_takes_the_number_with_the_same_request(node, play):
     play.check_only_victim_failed("slot-lost:unknown", missing=[])
 
 
-def test_an_older_node_refuses_a_copy_of_an_applied_write(node, play):
-    cancellations = []
-
-    def act(request):
-        if request.method == "DELETE":
-            cancellations.append(request)
-        if play.is_victim(request) and not cancellations:
-            request.send(node).expect(201)
-            # A node of 0.6 gives the beginning of this answer to each key with spaces.
-            return request.send(node, key="a b").expect(400)
-        return request.send(node)
-
-    play.run(node, act, timeout=2)
-    assert cancellations
-    assert (play.failures, play.stored) == ({}, play.values)
-
-
 def test_a_restore_takes_the_slot_back(make_ensemble, play, tmp_path):
     node = started(make_ensemble(["aviary"]))
     zxids = {}

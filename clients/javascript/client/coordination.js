@@ -72,11 +72,7 @@ function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) 
     return poll(polling.signal)
   })
   const heard = isPoll ? polled : listen(listening.signal).catch(error => isPoll ? polled : Promise.reject(error))
-  const ended = Promise.race([polled, heard]).finally(() => polling.abort()).catch(error => {
-    // A node of version 0.2 cannot wait for one entry.
-    if (error?.code !== 'bad-parameter') throw error
-    return listen(signal)
-  })
+  const ended = Promise.race([polled, heard]).finally(() => polling.abort())
   return { isPoll: () => isPoll, ended }
 }
 

@@ -3,7 +3,7 @@
 import { retentionIn } from './retries.js'
 import { stopwatch } from './time.js'
 
-/** After so long without an offer, the ensemble may have been restored or downgraded. */
+/** After so long without an offer, the ensemble may have been restored. */
 const maxIdle = 1000
 
 /**

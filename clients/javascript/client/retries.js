@@ -54,10 +54,8 @@ export function isTemporary({ code, outcome, problem }, repeatable) {
 /** Decides whether an idempotency key may still be sent. All requests of one call share it. */
 export class Key {
   /** @param {string} text */
-  constructor(text, { isSlot = false } = {}) {
+  constructor(text) {
     this.target = '/v1/outcomes/' + encodeURIComponent(text)
-    /** @private */
-    this.isSlot = isSlot
     /** @private No copy that may have been applied is older. */
     this.age = stopwatch()
     /** @private The time since a node has stated the retention. */
@@ -102,12 +100,6 @@ export class Key {
     this.confirmed = stopwatch()
     this.retention = Math.min(this.retention, retentionIn(headers))
   }
-
-  /**
-   * Whether a node of version 0.6 has refused a slot. It has not looked at the write.
-   * @param {import('./error.js').AviaryError} error
-   */
-  isUnreadableForNode({ code, message }) { return this.isSlot && code === 'bad-request' && message.startsWith('An idempotency key has 1 to 255') }
 
   /**
    * The key's age counts from the first attempt whose outcome is unknown.

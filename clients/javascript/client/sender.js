@@ -125,7 +125,7 @@ export class Sender {
     if (!request.mayUseSlot) return this.sendKeyed(target, request, newKey(random))
     if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
     const slot = this.keySlots.take(this.token, random)
-    const answer = await this.sendKeyed(target, request, newHeader(slot, random), { isSlot: slot.number > 0 })
+    const answer = await this.sendKeyed(target, request, newHeader(slot, random))
     this.keySlots.keepIfOffered(slot, answer.headers)
     return answer
   }
@@ -137,8 +137,8 @@ export class Sender {
    * @param {Request} request
    * @param {string} text
    */
-  async sendKeyed(target, request, text, { isSlot = false } = {}) {
-    const key = new Key(text, { isSlot })
+  async sendKeyed(target, request, text) {
+    const key = new Key(text)
     const timeout = Math.min(request.timeout ?? this.timeout, longestWrite)
     const keyed = { ...request, key, timeout, repeatable: true, headers: { ...request.headers, 'Idempotency-Key': text } }
     const age = stopwatch()
@@ -443,11 +443,7 @@ export class Sender {
   async ask(node, target, request) {
     const token = request.key ? request.key.tokenFor(this.token) : this.token
     const headers = { Authorization: token && `Bearer ${token}`, ...request.headers }
-    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers }).catch(error => {
-      if (!request.key?.isUnreadableForNode(error)) throw error
-      // A proxy may have passed the write on to a newer node before.
-      throw new AviaryError('unavailable', 'it went back to 0.6', { outcome: 'unknown' })
-    })
+    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers })
     // A node without a leader learns of no changes.
     if (answer.headers.get('Aviary-Role') === 'looking') this.leave(node)
     else this.heard.set(node, stopwatch())

@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from urllib.parse import quote
 
 from ._time import Stopwatch
-from ._values import AviaryError
 
 # In seconds, unless a node announces less.
 USUAL_RETENTION = 600
@@ -19,9 +18,8 @@ def retention_in(headers: Mapping[str, str]) -> float:
 class Key:
     """All requests of one call share this."""
 
-    def __init__(self, text: str, *, is_slot: bool = False) -> None:
+    def __init__(self, text: str) -> None:
         self.target = "/v1/outcomes/" + quote(text, safe="")
-        self._is_slot = is_slot
         # No copy that may have been applied is older.
         self._age = Stopwatch()
         self._confirmed: Stopwatch | None = None
@@ -69,11 +67,6 @@ class Key:
             return
         self._confirmed = Stopwatch()
         self._retention = min(self._retention, retention_in(headers))
-
-    def is_unreadable_for_node(self, error: AviaryError) -> bool:
-        """Whether a node of version 0.6 has refused a slot. It has not looked at the write."""
-        is_about_key = error.detail.startswith("An idempotency key has 1 to 255")
-        return self._is_slot and error.code == "bad-request" and is_about_key
 
     def note_lost_copy(self, age: Stopwatch) -> None:
         """The key's age counts from the first attempt whose outcome is unknown."""

@@ -187,7 +187,7 @@ class Sender:
         """Sends a write with an idempotency key, and finds out its outcome if that is possible."""
         slot = self._key_slots.take(owner=(os.getpid(), self.token.headers()))
         text = slot.new_header()
-        answer = await self._send_keyed(request, text, Key(text, is_slot=slot.number > 0))
+        answer = await self._send_keyed(request, text, Key(text))
         self._key_slots.keep_if_offered(slot, answer.headers)
         return answer
 
@@ -351,13 +351,7 @@ class Sender:
     async def _ask(
         self, node: str, request: Request, patience: float, limit: float
     ) -> httpx.Response:
-        try:
-            answer = await self._connection.exchange(node, request, patience, limit)
-        except AviaryError as error:
-            if request.key and request.key.is_unreadable_for_node(error):
-                # A proxy may have passed the write on to a newer node before.
-                raise AviaryError("unavailable", "it went back to 0.6", outcome="unknown") from None
-            raise
+        answer = await self._connection.exchange(node, request, patience, limit)
         self._heard[node] = Stopwatch()
         # A node without a leader learns of no changes.
         if answer.headers.get("Aviary-Role") == "looking":

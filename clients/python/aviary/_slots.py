@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from ._key import retention_in
 from ._time import Stopwatch
 
-# After so many seconds without an offer, the ensemble may have been restored or downgraded.
+# After so many seconds without an offer, the ensemble may have been restored.
 _MAX_IDLE = 1
 
 

@@ -33,7 +33,7 @@ class AviaryError(Exception):
 
 
 class ClosedError(AviaryError, RuntimeError):
-    """Programs for 0.3 expect a RuntimeError from a closed client."""
+    """It is also a RuntimeError, as Python's own errors about closed objects are."""
 
     @staticmethod
     def make(outcome: Outcome = "not-applied") -> "ClosedError":

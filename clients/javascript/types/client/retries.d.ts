@@ -20,12 +20,8 @@ export function isOfOneAddress(code: string | undefined): boolean;
 /** Decides whether an idempotency key may still be sent. All requests of one call share it. */
 export class Key {
     /** @param {string} text */
-    constructor(text: string, { isSlot }?: {
-        isSlot?: boolean | undefined;
-    });
+    constructor(text: string);
     target: string;
-    /** @private */
-    private isSlot;
     /** @private No copy that may have been applied is older. */
     private age;
     /** @private The time since a node has stated the retention. */
@@ -56,11 +52,6 @@ export class Key {
     mayHaveDoubled(headers: Headers): boolean;
     /** @param {Headers} headers */
     noteAnswer(headers: Headers): void;
-    /**
-     * Whether a node of version 0.6 has refused a slot. It has not looked at the write.
-     * @param {import('./error.js').AviaryError} error
-     */
-    isUnreadableForNode({ code, message }: import('./error.js').AviaryError): boolean;
     /**
      * The key's age counts from the first attempt whose outcome is unknown.
      * @param {() => number} age That of the attempt.
