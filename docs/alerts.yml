@@ -80,7 +80,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}. Run `aviary status`."
 
-      # The finding also counts fragmented memory, but it ends at 100 %, and version 0.6 lacks it.
+      # The finding also counts fragmented memory, but it ends at 100 %.
       - alert: AviaryTreeNearlyFull
         expr: >-
           max without (instance, pod) (aviary_tree_used_bytes / aviary_tree_limit_bytes) >= 0.8

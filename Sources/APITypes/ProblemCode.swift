@@ -324,7 +324,7 @@ package final class ProblemCode: Equatable, Sendable {
         "The node cannot fetch the issuer's discovery document or keys, or they do not fit.")
     package static let needsUpgrade = ProblemCode(
         "needs-upgrade", 409, "A member is too old",
-        "A member runs ZooKeeper or an older Aviary, or has not been seen yet.")
+        "A member runs ZooKeeper, or has not been seen yet.")
     package static let hasOwnValue = ProblemCode(
         "has-own-value", 409, "Folder has a value",
         """

@@ -94,9 +94,9 @@ extension AccessList {
     package var data: [UInt8] {
         JSONWriter.object { json in
             if !publicSubtrees.isEmpty || !issuers.issuers.isEmpty {
-                // `DataTree.accessLevel` expects these members first.
+                // A member of 0.8 expects these two first.
                 json.member("extended", true)
-                if issuers.level == .sharedIssuers { json.member("shared", true) }
+                if issuers.hasSharedURL { json.member("shared", true) }
                 publicSubtrees.write(to: &json)
                 issuers.write(to: &json)
             }

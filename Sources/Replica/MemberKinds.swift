@@ -18,33 +18,9 @@ struct MemberKinds {
 
     /// What the last election message of each member has shown.
     private var signs: [PeerID: Sign] = [:]
-    /// What each member has last said. Version 0.3 writes no record.
-    private var readsLargeRecords: [PeerID: Bool] = [:]
     /// The members at the last `updateMembers`, if they can change.
     private var servers: [Server] = []
     private var nextReview: Milliseconds = 0
-
-    /// Whether all these members read records above `juteMaximumLength`.
-    ///
-    /// - Parameters:
-    ///   - members: The other members.
-    ///   - tree: The state with their announcements.
-    ///   - isConfirmed: The answer for ZooKeeper, and for members of which nothing is known.
-    /// - Returns: False if one of them is an older Aviary.
-    mutating func allReadLargeRecords(_ members: [PeerID], in tree: DataTree, isConfirmed: Bool)
-        -> Bool
-    {
-        for member in members {
-            guard
-                let data = tree.data(of: SystemPath.node(member)) ?? tree.data(
-                    of: SystemPath.member(member)) ?? nil
-            else { continue }
-            readsLargeRecords[member] = data.contains(Array(Replica.largeRecordsMark.utf8))
-        }
-        return members.allSatisfy {
-            isAviary($0, in: tree) ? readsLargeRecords[$0] ?? isConfirmed : isConfirmed
-        }
-    }
 
     mutating func recordKind(_ message: Notification, from sender: PeerID, applied: Zxid) {
         guard Server.ids.contains(sender) else { return }
@@ -63,7 +39,7 @@ struct MemberKinds {
         where !present.contains(where: {
             ($0.id, $0.host, $0.quorumPort) == (old.id, old.host, old.quorumPort)
         }) {
-            (signs[old.id], readsLargeRecords[old.id]) = (.doubtful(appliedThen: applied), nil)
+            signs[old.id] = .doubtful(appliedThen: applied)
         }
     }
 
@@ -106,18 +82,11 @@ struct MemberKinds {
 }
 
 extension DataTree {
-    /// Whether a member ran version 0.4 or later when it last announced itself. Such a member writes its
-    /// record in the same transaction.
+    /// Whether a member has a record that is as new as its announcement. It writes both in the same
+    /// transaction.
     package func hasRecord(ofMember id: PeerID) -> Bool {
         guard let record = stat(of: SystemPath.member(id)) else { return false }
         return stat(of: SystemPath.node(id))?.czxid ?? .zero <= record.mzxid
-    }
-
-    /// Like `hasRecord`, for a version that obeys this level.
-    package func hasRecord(ofMember id: PeerID, obeying level: AccessLevel) -> Bool {
-        let record = (data(of: SystemPath.member(id)) ?? nil) ?? []
-        return hasRecord(ofMember: id)
-            && (level <= .tokens || record.contains(Array(level.jsonMarks.utf8)))
     }
 }
 

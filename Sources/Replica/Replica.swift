@@ -202,9 +202,6 @@ package final class Replica {
         } while peer.state.hasEffects || reads.haveEnded
     }
 
-    /// A part of a member's announcement.
-    package static let largeRecordsMark: String = #""largeRecords":true"#
-
     /// By how much a write may exceed the default limits now. A member that could not read it would
     /// never synchronize again.
     package private(set) var extraBytes = 0 { didSet { updateLeadershipLimits() } }
@@ -215,9 +212,10 @@ package final class Replica {
 
     func updateRecordSizeLimit() {
         guard options.extraBytes > 0 else { return }
-        let members = otherMembers
-        let isAgreed = kinds.allReadLargeRecords(
-            members, in: served.view(), isConfirmed: options.isExtraConfirmed)
+        // Every Aviary reads large records. For ZooKeeper, the operator must confirm it.
+        let tree = served.view()
+        let isAgreed =
+            options.isExtraConfirmed || otherMembers.allSatisfy { kinds.isAviary($0, in: tree) }
         extraBytes = isAgreed ? options.extraBytes : 0
     }
 

@@ -443,7 +443,6 @@ package struct Peer: Sendable {
                 limit: limit, silence: 0,
                 transferClock: isForTransfer ? Int32(truncatingIfNeeded: state.now) : nil)
             // While a new leader applies a long history, these heartbeats overtake UPTODATE.
-            // Learners of version 0.5 ignore them until then.
             return leader.connections.filter { leader.followers[$0]?.getsHeartbeats == true }
                 .map { .send(heartbeat.packet, $0) }
         case .draining, .held, .looking:

@@ -93,13 +93,8 @@ import ZnodeTree
         }
     }
 
-    @Test(arguments: [(#","slots":true"#, true), ("", false)])
-    func `a number is offered after a recorded write, if all members have slots`(
-        mark: String, isOffered: Bool
-    ) async throws {
+    @Test func `a number is offered after a recorded write`() async throws {
         try await LoneGateway.run { lone in
-            let announcement = Array(#"{"http":"127.0.0.1:1"\#(mark)}"#.utf8)
-            try await lone.replaceAnnouncement(with: announcement)
             func offer(_ target: String, key: String) async -> String? {
                 let answer = await lone.send(
                     .put, target, #"{"a":"1"}"#, [("Idempotency-Key", key)])
@@ -107,9 +102,9 @@ import ZnodeTree
                 return answer.headers["Aviary-Key-Next"]
             }
             let key = "k 1 \(Self.nonce)"
-            #expect(await offer("/v1/znodes/a", key: "k") == (isOffered ? "1" : nil))
+            #expect(await offer("/v1/znodes/a", key: "k") == "1")
             #expect(await offer("/v1/documents/b?dryRun=true", key: key) == nil)
-            #expect(await offer("/v1/documents/b", key: key) == (isOffered ? "2" : nil))
+            #expect(await offer("/v1/documents/b", key: key) == "2")
         }
     }
 

@@ -113,9 +113,8 @@ import Testing
     @Test(
         arguments: [
             (true, "has a full tree", false), (false, "no room on its disk,", true),
-            (nil, "on its disk or in its memory", true),
-        ] as [(Bool?, String, Bool)])
-    func `a full node names what is full`(isTreeFull: Bool?, cause: String, movesFiles: Bool) {
+        ])
+    func `a full node names what is full`(isTreeFull: Bool, cause: String, movesFiles: Bool) {
         let advice = text {
             $0.alarms = ["no-space"]
             $0.setUp?.isTreeFull = isTreeFull

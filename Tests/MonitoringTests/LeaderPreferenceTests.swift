@@ -22,7 +22,6 @@ import Zab
         arguments: [
             (#""alarms":[],\#(marked)"#, true),
             (#""alarms":["backup-failed"],\#(marked)"#, true),
-            // Version 0.6.
             (#""alarms":[],"setUp":{"faults":[]}"#, false),
             (#""alarms":["slow-disk"],\#(marked)"#, false),
             (#""alarms":["no-space"],\#(marked)"#, false),
@@ -99,10 +98,9 @@ import Zab
         #expect(view.preferredVoters(over: 1) == [3] && view.preferredVoters(over: 3) == [])
     }
 
-    @Test func `a move to an older member or to ZooKeeper stays`() {
+    @Test func `a move to ZooKeeper stays`() {
         var view = FindingTests().view { $0.setUp?.isPreferredLeader = true }
-        view.members[0].setUp?.isPreferredLeader = nil
         view.members[1].setUp = nil
-        #expect(view.preferredVoters(over: 1) == [] && view.preferredVoters(over: 2) == [])
+        #expect(view.preferredVoters(over: 2) == [])
     }
 }

@@ -32,7 +32,7 @@ private struct Watcher {
                 member.isUp = role != "down"
                 member.failure = member.isUp ? nil : .gone
                 member.lastContactMs = silent[member.id].map { now - Self.start - $0 * 1_000 } ?? 0
-                member.traffic = member.id == id ? .idle : nil
+                member.traffic = member.id == id ? RequestRates() : nil
                 member.traffic?.failedWritesPerSecond = failedWrites
                 return member
             }

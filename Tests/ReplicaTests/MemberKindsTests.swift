@@ -35,7 +35,7 @@ import ZnodeTree
         func create(_ paths: ZnodePath...) throws {
             try commit(
                 paths.map {
-                    .create(CreateOperation(path: $0, data: Array(Replica.largeRecordsMark.utf8)))
+                    .create(CreateOperation(path: $0, data: []))
                 })
         }
         try create(SystemPath.aviary, SystemPath.nodes, SystemPath.members)
@@ -55,10 +55,7 @@ import ZnodeTree
                 ?? []
             try commit(outdated.map { .delete(path: $0, version: -1) })
         }
-        let readsLarge = kinds.allReadLargeRecords([2], in: tree, isConfirmed: false)
-        #expect(
-            [kinds.isAviary(2, in: tree), tree.hasRecord(ofMember: 2), readsLarge] == [
-                isKnown, isKnown, isKnown,
-            ])
+        #expect(kinds.isAviary(2, in: tree) == isKnown)
+        #expect(tree.hasRecord(ofMember: 2) == isKnown)
     }
 }

@@ -154,7 +154,7 @@ extension PeerHarness {
     }
 
     @Test(arguments: [Reached.newLeader, .transferToOther])
-    func `long work and older leaders get the time that they ask for`(reached: Reached) {
+    func `long work gets the time that the leader asks for`(reached: Reached) {
         var server = PeerHarness.joined(until: reached)
         server.beat(after: 100, limit: 8_000)
         #expect(server.waitOut() == 8_000)

@@ -1,7 +1,7 @@
 package import APITypes
 package import JSON
 package import JWT
-package import Jute
+import Jute
 
 /// The trusted issuers in the access list, and the rules for their tokens.
 ///
@@ -17,10 +17,8 @@ package struct IssuerRegistry: Equatable, Sendable {
 
     package subscript(name: String) -> Issuer? { issuers.first { $0.name == name } }
 
-    /// What a member must obey, if there is any issuer.
-    package var level: AccessLevel {
-        Set(terms.map(\.url)).count < issuers.count ? .sharedIssuers : .issuers
-    }
+    /// Whether two issuers have the same URL.
+    package var hasSharedURL: Bool { Set(terms.map(\.url)).count < issuers.count }
 
     /// For the preview of a restore.
     package var summary: [String] {

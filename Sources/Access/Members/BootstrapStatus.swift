@@ -30,7 +30,7 @@ package struct BootstrapStatus: Equatable, Sendable {
     package var zxid: Zxid
     /// A hash of the ensemble's name and the declared addresses.
     package var declaration: String
-    /// Nil from a node that is no member, or runs version 0.5.
+    /// Nil from a node that is no member.
     package var ensemble: Ensemble?
 
     package init(_ state: State, zxid: Zxid = .zero, declaration: String) {

@@ -49,7 +49,7 @@ struct DocumentPlanner {
         var notes = KeyNotes(tree)
         guard change.values == .exact, case .leaf(let text) = shape, !edit.operations.isEmpty,
             let folder = top.parent, !folder.isRoot, tree.find(folder) != nil,
-            tree.membersNotSupporting(.tokens, among: change.otherMembers).isEmpty
+            tree.membersNotKnownAsAviary(among: change.otherMembers).isEmpty
         else { return notes }
         if text.isEmpty { notes.depend(on: folder) }
         guard notes.refusal(toNoteIn: folder, for: edit.basis.credentials) == nil else {

@@ -4,22 +4,21 @@ import Replica
 import ZnodeTree
 
 extension DataTree {
-    /// An access list keeps older members out. So one that has not started yet cannot be older.
-    func membersNotSupporting(_ level: AccessLevel, among members: [PeerID]) -> [PeerID] {
-        accessLevel >= level ? [] : members.filter { !hasRecord(ofMember: $0, obeying: level) }
+    /// The members that may be ZooKeeper servers. An access list keeps those out, so then even a member
+    /// that has not started yet cannot be one.
+    func membersNotKnownAsAviary(among members: [PeerID]) -> [PeerID] {
+        hasAccessList ? [] : members.filter { !hasRecord(ofMember: $0) }
     }
 
-    /// Refuses a change that one of these members would not understand.
-    package func requireUpgraded(_ members: [PeerID], to level: AccessLevel = .tokens)
-        throws(Problem)
-    {
-        let old = Set(membersNotSupporting(level, among: members))
-        guard old.isEmpty else {
+    /// Refuses a change that a ZooKeeper server among these members would not understand.
+    package func requireUpgraded(_ members: [PeerID]) throws(Problem) {
+        let unknown = Set(membersNotKnownAsAviary(among: members))
+        guard unknown.isEmpty else {
             throw Problem(
                 .needsUpgrade,
                 """
-                These members are not known to run Aviary \(level.version) or later, and would not obey: \
-                \(old.listed). Upgrade, start or remove them first.
+                These members are not known to run Aviary, and ZooKeeper would not obey: \
+                \(unknown.listed). Replace, start or remove them first.
                 """)
         }
     }

@@ -111,7 +111,7 @@ package struct Edit: PlannedChange {
 
     var deletions: [ZnodePath] { operations.filter { $0.code == .delete }.compactMap(\.path) }
 
-    /// Whether a note gets something new. An older member does not mind the removal of an entry.
+    /// Whether a note gets something new. The removal of an entry is always allowed.
     var addsToNote: Bool {
         operations.contains { operation in
             guard let new = operation.newValue.flatMap(DocumentNote.init), !new.isEmpty else {

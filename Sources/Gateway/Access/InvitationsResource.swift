@@ -104,16 +104,6 @@ struct InvitationsResource: Sendable {
                         try list.members.admit(
                             application, to: present, now: context.node.wallClock)
                     }
-                // This is a header, because a member of 0.4 refuses unknown fields of the body.
-                let obeyed: AccessLevel =
-                    call.headers.contains("Aviary-Shared")
-                    ? .sharedIssuers : call.headers.contains("Aviary-Extended") ? .issuers : .tokens
-                if case let needed = tree.accessLevel, obeyed < needed {
-                    throw Problem(
-                        .needsUpgrade,
-                        "The ensemble has \(needed.cause), so a new member needs Aviary \(needed.version) or later."
-                    )
-                }
                 guard
                     present.servers.allSatisfy({
                         $0.quorumAddress.isLoopback == application.server.quorumAddress.isLoopback

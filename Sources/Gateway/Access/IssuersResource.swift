@@ -23,10 +23,9 @@ struct IssuersResource: Sendable {
         return .task { () throws(Problem) in
             let issuer = try await OpenIDDiscovery(fetch: context.options.fetchFromIssuer)
                 .refreshed(stated)
-            let (changes, zxid) = try await editor.change(call) { list, tree throws(Problem) in
+            let (changes, zxid) = try await editor.change(call) { list, _ throws(Problem) in
                 let old = list.issuers[name]
                 try list.trust(issuer)
-                try tree.requireUpgraded(context.node.status.otherMembers, to: list.issuers.level)
                 let outdated = list.issuers.issuers.filter {
                     $0.terms.url == issuer.terms.url && Set($0.terms.keys) != Set(issuer.terms.keys)
                 }

@@ -27,7 +27,6 @@ struct PublicResource: Sendable {
             let (paths, zxid) = try await editor.change(call) { list, tree throws(Problem) in
                 if publishes {
                     try list.publicSubtrees.publish(call.path, after: tree.lastApplied)
-                    try tree.requireUpgraded(call.context.node.status.otherMembers, to: .issuers)
                 } else {
                     try list.publicSubtrees.unpublish(call.path)
                 }

@@ -202,7 +202,6 @@ final class ClusterStateProvider: Sendable {
             $0.retentionToAnnounce(of: present, now: .now - context.startedAt)
         }
         context.keyRetentionMs.store(shortest, ordering: .relaxed)
-        context.offersSlots.store(announcements.values.allSatisfy(\.hasSlots), ordering: .relaxed)
     }
 
     /// Checks whether the state of the cluster has changed. If so, wakes the requests that wait for

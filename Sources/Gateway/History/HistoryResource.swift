@@ -178,10 +178,8 @@ extension HistoryResource {
             throw Problem(.forbidden, "The ensemble's secret was deleted, so it proves nothing.")
         }
         let last = min(through, node.history.last)
-        // A member of version 0.2 cannot read records with authors.
-        let withAuthors = call.headers.contains("Aviary-Authors")
         return .after({
-            node.history.export(after: place, through: last, withAuthors: withAuthors, complete: $0)
+            node.history.export(after: place, through: last, complete: $0)
         }) { piece in
             // Signing a long answer takes too long for the waits thread.
             .lane(.reading, isBegun: true) { () throws(Problem) in

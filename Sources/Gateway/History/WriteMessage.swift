@@ -8,17 +8,17 @@ import Replica
 /// The header `Aviary-Message`.
 enum WriteMessage: Sendable {
     case kept(String)
-    /// An older member would show the message as a part of the author, also after `forget`.
+    /// A ZooKeeper member would not keep the message.
     case dropped
 
     static let warning: StaticString =
-        "The message is not stored, because some member is not known to run Aviary 0.5 or later."
+        "The message is not stored, because some member is not known to run Aviary."
 
     init?(_ header: ArraySlice<UInt8>, at node: any NodeInterface) {
         guard let text = Self.text(of: header) else { return nil }
         let others = node.status.otherMembers
         let isKnownToAll = node.served.read { tree in
-            others.allSatisfy { tree.hasRecord(ofMember: $0, obeying: .issuers) }
+            others.allSatisfy { tree.hasRecord(ofMember: $0) }
         }
         self = isKnownToAll ? .kept(text) : .dropped
     }

@@ -20,7 +20,7 @@ final class RequestMetrics: Sendable {
         var interval = (reads: Int64(0), writes: Int64(0), durations: Histogram())
         var failures: (reads: Int64, writes: Int64) = (0, 0)
         var intervalStart = Uptime.now
-        var traffic = RequestRates.idle
+        var traffic = RequestRates()
     }
 
     private let state = Mutex(State())

@@ -21,8 +21,6 @@ final class GatewayContext: Sendable {
     let nodeName: [UInt8]
     /// The result of `KeyRetention`, which `ClusterStateProvider` keeps up to date.
     let keyRetentionMs: Atomic<Int64>
-    /// Whether no running member refuses slots. `ClusterStateProvider` keeps it up to date.
-    let offersSlots: Atomic<Bool> = Atomic(false)
     private let server = Mutex<WeakServer>(WeakServer())
 
     private struct WeakServer {

@@ -45,7 +45,7 @@ struct OutcomesResource: Sendable {
 
     /// Offers the slot's next number in the successful response to a write.
     func offerSlot(in response: inout HTTPResponse, to call: Call) {
-        guard let key = call.key, call.context.offersSlots.load(ordering: .relaxed),
+        guard let key = call.key,
             let next = node.served.read({ key.nextNumber(in: $0) })
         else { return }
         response.headers.add("Aviary-Key-Next", atMost: 10) { $0.put(decimal: Int64(next)) }

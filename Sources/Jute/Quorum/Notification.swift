@@ -34,8 +34,8 @@ package struct Notification: Equatable, Sendable {
     package var replaced: [EnsembleID] = []
     /// The sender's setting `cluster.id` as UTF-8 text; nil if it has none.
     package var clusterName: [UInt8]?
-    /// Which access lists the sender obeys.
-    package var obeys: AccessLevel = .none
+    /// False for ZooKeeper.
+    package var obeysAccessList: Bool = false
     /// Asks the receiver whether its log is empty, or answers this question; nil from ZooKeeper
     /// servers.
     package var emptiness: Emptiness?
@@ -107,8 +107,7 @@ package struct Notification: Equatable, Sendable {
     package static let highestRound: Int64 = 1 << 62
 
     /// Aviary adds up to seven fields after the configuration, in the order of these marks. Each
-    /// field begins with its mark. ZooKeeper ignores everything after the configuration, and
-    /// earlier versions of Aviary ignore everything after the ensemble's id.
+    /// field begins with its mark. ZooKeeper ignores everything after the configuration.
     static let ensembleMark = Array("aviary 1".utf8)
     private static let replacedMark = Array("aviary 2".utf8)
     private static let emptinessMark = Array("aviary 3".utf8)
@@ -173,7 +172,7 @@ package struct Notification: Equatable, Sendable {
         if reader.skip(prefix: Notification.clusterMark) {
             clusterName = try reader.readBuffer()
         }
-        obeys = AccessLevel(from: &reader)
+        obeysAccessList = reader.skip(prefix: AccessMark.bytes)
     }
 
     /// The message without its length prefix, in the form of version 2, followed by Aviary's
@@ -218,7 +217,7 @@ package struct Notification: Equatable, Sendable {
             writer.write(raw: Notification.clusterMark)
             writer.write(buffer: clusterName)
         }
-        writer.write(raw: obeys.wireMarks)
+        if obeysAccessList { writer.write(raw: AccessMark.bytes) }
         return writer.bytes
     }
 }

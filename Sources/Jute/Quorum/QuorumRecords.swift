@@ -12,8 +12,8 @@ package struct LearnerInfo: Equatable, Sendable {
     package var ensemble: EnsembleID?
     /// The learner's setting `cluster.id` as UTF-8 text; nil if it has none.
     package var clusterName: [UInt8]?
-    /// Which access lists the sender obeys.
-    package var obeys: AccessLevel = .none
+    /// False for ZooKeeper.
+    package var obeysAccessList: Bool = false
 
     /// ZooKeeper has used this version since 3.4.
     package static let currentProtocolVersion: Int32 = 0x10000
@@ -45,7 +45,7 @@ package struct LearnerInfo: Equatable, Sendable {
             ensemble = EnsembleID(bitPattern: try reader.readLong())
         }
         if reader.skip(prefix: Notification.clusterMark) { clusterName = try reader.readBuffer() }
-        obeys = AccessLevel(from: &reader)
+        obeysAccessList = reader.skip(prefix: AccessMark.bytes)
     }
 
     package var data: [UInt8] {
@@ -53,10 +53,10 @@ package struct LearnerInfo: Equatable, Sendable {
         writer.write(long: id ?? -1)
         writer.write(int: protocolVersion)
         writer.write(long: configVersion)
-        guard line != nil || ensemble != nil || clusterName != nil || obeys > .none else {
+        guard line != nil || ensemble != nil || clusterName != nil || obeysAccessList else {
             return writer.bytes
         }
-        // Earlier versions of Aviary take an empty line for none, and ignore what follows it.
+        // An empty line stands for none.
         writer.write(string: line ?? "")
         if let ensemble {
             writer.write(raw: Notification.ensembleMark)
@@ -66,7 +66,7 @@ package struct LearnerInfo: Equatable, Sendable {
             writer.write(raw: Notification.clusterMark)
             writer.write(buffer: clusterName)
         }
-        writer.write(raw: obeys.wireMarks)
+        if obeysAccessList { writer.write(raw: AccessMark.bytes) }
         return writer.bytes
     }
 }

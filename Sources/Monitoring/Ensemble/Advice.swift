@@ -92,7 +92,7 @@ extension ClusterView {
     private func advice(for member: ClusterMember) -> [Advice] {
         let node = "Node \(member.id)"
         var found = member.alarms.compactMap(Alarm.init).map {
-            $0.advice(node, isTreeFull: member.setUp?.isTreeFull)
+            $0.advice(node, isTreeFull: member.setUp?.isTreeFull == true)
         }
         if member.isRemoved {
             found.append(
@@ -183,8 +183,7 @@ extension PeerFailure? {
 }
 
 extension Alarm {
-    /// `isTreeFull` is nil for a member before 0.7, which does not say why it has no space.
-    fileprivate func advice(_ node: String, isTreeFull: Bool?) -> Advice {
+    fileprivate func advice(_ node: String, isTreeFull: Bool) -> Advice {
         let (isCritical, problem, action) =
             switch self {
             case .held:
@@ -192,7 +191,7 @@ extension Alarm {
                     true, "is held, because joining would discard data.",
                     "Run `aviary recovery` on its machine or in its pod, and decide; see docs/operations/recovery.md."
                 )
-            case .noSpace where isTreeFull == true:
+            case .noSpace where isTreeFull:
                 (
                     true,
                     "has a full tree, and refuses new data. The tree may use a quarter of its memory.",
@@ -201,7 +200,7 @@ extension Alarm {
             case .noSpace:
                 (
                     true,
-                    "has no room on its disk\(isTreeFull == nil ? " or in its memory" : ""), and refuses new data.",
+                    "has no room on its disk, and refuses new data.",
                     "Delete znodes, give it more room, or move its folder aviary-detached away. "
                         + "Reads and deletes still work."
                 )

@@ -87,7 +87,7 @@ package struct ClusterView: Equatable, Sendable {
     }
 
     /// The voters to which this leader will hand over by itself: the preferred ones, unless it is one.
-    /// A leader of 0.6 or of ZooKeeper never hands over.
+    /// A ZooKeeper leader never hands over.
     package func preferredVoters(over leader: PeerID) -> [PeerID] {
         let setUp = members.first { $0.id == leader }?.setUp
         guard setUp?.isPreferredLeader == false else { return [] }

@@ -59,9 +59,8 @@ extension ClusterView {
     private func closedPortsFinding(of member: ClusterMember, seenBy others: [ClusterMember])
         -> Finding?
     {
-        // A frozen member has other advice, and an observer of version 0.4 keeps its quorum port closed.
-        let isOlder = member.setUp != nil && member.setUp?.ports == nil
-        guard !isOlder, member.failure != .silent, member.failure != .gone else { return nil }
+        // A frozen member has other advice.
+        guard member.failure != .silent, member.failure != .gone else { return nil }
         let addresses: [String?] = [member.quorumAddress, member.electionAddress]
         let closed = addresses.compactMap(\.self).filter { address in
             others.contains { $0.setUp?.ports?.closed.contains(address) == true }

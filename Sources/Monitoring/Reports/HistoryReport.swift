@@ -39,7 +39,7 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
         self.shortfall = shortfall
     }
 
-    /// Reads what `write` has written. Versions before 0.8 report only the floor.
+    /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
         guard let json, let floor = json["oldest"]?.text.flatMap(Zxid.init(parsing:)) else {
             return nil

@@ -54,14 +54,14 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     /// The origins of `http.web.hosts`.
     package var webURLs: [String] = []
     package var makesBackups: Bool = false
-    /// The setting `cluster.preferredLeader`. Nil before version 0.7.
-    package var isPreferredLeader: Bool? = false
+    /// The setting `cluster.preferredLeader`.
+    package var isPreferredLeader: Bool = false
     /// Whether it is a managed member that has not finished its join.
     package var isJoining: Bool = false
-    /// The ports of other members that it has tried. Nil unless it is a managed member of 0.5 or later.
+    /// The ports of other members that it has tried. Nil unless it is a managed member.
     package var ports: PortReport?
-    /// Whether it refuses new data because of the tree's size. Nil before version 0.7.
-    package var isTreeFull: Bool?
+    /// Whether it refuses new data because of the tree's size.
+    package var isTreeFull: Bool = false
 
     package init() {}
 
@@ -71,7 +71,7 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         if usedPercent >= 80, !isFull { remarks.append(Remark(.treeNearlyFull, "\(usedPercent)")) }
     }
 
-    /// Reads what `write` has written. Version 0.3 reports nothing.
+    /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
         guard let names = json?["faults"]?.array else { return nil }
         faults = Set(names.compactMap(\.text).compactMap(Fault.init))
@@ -86,10 +86,10 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         tokensDigest = json?["tokensDigest"]?.text
         webURLs = (json?["web"]?.array ?? []).compactMap(\.text).filter(Self.isWebURL)
         makesBackups = json?["makesBackups"] == .bool(true)
-        isPreferredLeader = json?["preferredLeader"].map { $0 == .bool(true) }
+        isPreferredLeader = json?["preferredLeader"] == .bool(true)
         isJoining = json?["joining"] == .bool(true)
         ports = json?["ports"].map(PortReport.init)
-        isTreeFull = json?["treeFull"].map { $0 == .bool(true) }
+        isTreeFull = json?["treeFull"] == .bool(true)
     }
 
     /// Such a URL goes into the dashboard's Content Security Policy, so it must be only an origin.
@@ -114,10 +114,10 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
             json.member("tokensDigest", tokensDigest)
             json.member("web", webURLs)
             json.member("makesBackups", makesBackups)
-            json.member("preferredLeader", ifPresent: isPreferredLeader)
+            json.member("preferredLeader", isPreferredLeader)
             json.member("joining", isJoining)
             json.member("ports", ifPresent: ports)
-            json.member("treeFull", ifPresent: isTreeFull)
+            json.member("treeFull", isTreeFull)
         }
     }
 }

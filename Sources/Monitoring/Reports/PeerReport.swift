@@ -9,7 +9,7 @@ package struct PeerReport: Equatable, Sendable {
     package var zxid: Zxid
     package var isSynchronized: Bool
     package var epoch: Epoch?
-    /// See `ReplicationLag`. Versions before 0.7 report neither.
+    /// See `ReplicationLag`.
     package var lag: Duration?
     package var isLeftBehind: Bool = false
     package var version: String
@@ -29,7 +29,7 @@ package struct PeerReport: Equatable, Sendable {
     package var traffic: RequestRates?
     package var process: ProcessUsage?
     package var wouldLose: PendingLoss?
-    /// The name of the ensemble in its data; nil if it has none yet, or runs version 0.3.
+    /// The name of the ensemble in its data; nil if it has none yet.
     package var ensemble: String?
     package var setUp: MemberSetUp?
 
@@ -121,13 +121,8 @@ package struct NodeAnnouncement: Equatable, Sendable {
     package var http: String
     package var hasTLS: Bool
     package var version: String?
-    /// Nil unless `idempotency.retention` is below its default. Version 0.5 does not announce it.
+    /// Nil unless `idempotency.retention` is below its default.
     package var keyRetentionMs: Int64?
-    /// Whether the member accepts the slots of idempotency keys. Version 0.6 does not.
-    package var hasSlots: Bool
-
-    /// The JSON member for `hasSlots`.
-    package static let slotsMark: String = #""slots":true"#
 
     package init?(_ data: [UInt8]) {
         guard case .object(let object)? = try? JSONParser.parse(data),
@@ -137,7 +132,6 @@ package struct NodeAnnouncement: Equatable, Sendable {
         hasTLS = object["tls"] == .bool(true)
         version = object["version"]?.text
         keyRetentionMs = object["keyRetentionMs"]?.integer.map { max(0, $0) }
-        hasSlots = object["slots"] == .bool(true)
     }
 
     /// Whether the text is only a host and a port. Other text could make a URL lead to a different

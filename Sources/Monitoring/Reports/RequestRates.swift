@@ -5,9 +5,9 @@ package import JSON
 package struct RequestRates: Equatable, Sendable, JSONWritable {
     package var readsPerSecond: Int64 = 0
     package var writesPerSecond: Int64 = 0
-    /// The part of these requests that got 429, or 500 or more. Nil for a member before 0.8.
-    package var failedReadsPerSecond: Int64?
-    package var failedWritesPerSecond: Int64?
+    /// The part of these requests that got 429, or 500 or more.
+    package var failedReadsPerSecond: Int64 = 0
+    package var failedWritesPerSecond: Int64 = 0
     /// The median time of a request, in microseconds. Nil if there was no request. Requests that
     /// wait for a change are left out.
     package var p50Us: Int64?
@@ -20,14 +20,6 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
 
     package init() {}
 
-    /// The rates of a node that has had no request.
-    package static var idle: RequestRates {
-        var rates = RequestRates()
-        rates.failedReadsPerSecond = 0
-        rates.failedWritesPerSecond = 0
-        return rates
-    }
-
     /// Whether a request with this status has failed because of the node, and not because of what it
     /// has asked for.
     package static func isFailure(status: Int) -> Bool { status == 429 || status >= 500 }
@@ -39,8 +31,8 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
         else { return nil }
         readsPerSecond = reads
         writesPerSecond = writes
-        failedReadsPerSecond = json?["failedReadsPerSecond"]?.integer
-        failedWritesPerSecond = json?["failedWritesPerSecond"]?.integer
+        failedReadsPerSecond = json?["failedReadsPerSecond"]?.integer ?? 0
+        failedWritesPerSecond = json?["failedWritesPerSecond"]?.integer ?? 0
         self.waiting = waiting
         p50Us = json?["p50Us"]?.integer
         p99Us = json?["p99Us"]?.integer
@@ -51,8 +43,8 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
         json.object { json in
             json.member("readsPerSecond", readsPerSecond)
             json.member("writesPerSecond", writesPerSecond)
-            json.member("failedReadsPerSecond", ifPresent: failedReadsPerSecond)
-            json.member("failedWritesPerSecond", ifPresent: failedWritesPerSecond)
+            json.member("failedReadsPerSecond", failedReadsPerSecond)
+            json.member("failedWritesPerSecond", failedWritesPerSecond)
             json.member("p50Us", p50Us)
             json.member("p99Us", p99Us)
             json.member("waiting", waiting)

@@ -15,7 +15,7 @@ struct TimelineAccount {
     /// A smaller difference of the clocks may be the time that the answer has taken.
     private static let minOffsetMs: Int64 = 1_000
 
-    /// Nil for a refusal, and for the answer of a member before 0.8.
+    /// Nil for a refusal.
     init?(_ json: JSONValue, receivedAt now: Int64) {
         guard let theirs = json["now"]?.integer, (0...Self.maxTime).contains(theirs) else {
             return nil

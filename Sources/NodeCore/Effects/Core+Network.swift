@@ -73,7 +73,7 @@ extension Core {
         // A node that has left the ensemble sends nothing more.
         case _ where !participation.isActive: break
         case .notify(var notification, let peer):
-            notification.obeys = .newest
+            notification.obeysAccessList = true
             links.notify(notification, to: peer)
         case .connect(let leader):
             statusBuilder.heardLeader(at: nil)

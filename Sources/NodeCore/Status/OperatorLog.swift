@@ -10,7 +10,7 @@ struct OperatorLog {
     /// The path of the operator's file `initialize`.
     private let initializePath: String
     private var outsiders = Throttle()
-    private var olderMembers = Throttle()
+    private var zooKeeperMembers = Throttle()
     private var counters: Throttle = Throttle()
     private var mixedQueues = Throttle()
 
@@ -19,12 +19,9 @@ struct OperatorLog {
         self.initializePath = initializePath
     }
 
-    mutating func reportOlderMember(_ server: PeerID, lacking level: AccessLevel, now: Milliseconds)
-    {
-        guard olderMembers.isDue(after: 60_000, now: now) else { return }
-        logger.error(
-            "server \(server) is refused: \(level.cause) needs Aviary \(level.version) or later on every member"
-        )
+    mutating func reportZooKeeperMember(_ server: PeerID, now: Milliseconds) {
+        guard zooKeeperMembers.isDue(after: 60_000, now: now) else { return }
+        logger.error("server \(server) is refused: replicated access needs Aviary on every member")
     }
 
     /// `address` is that of an outsider.

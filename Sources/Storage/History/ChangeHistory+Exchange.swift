@@ -11,22 +11,21 @@ extension ChangeHistory {
     ///   - place: The piece begins directly after this place.
     ///   - limit: The last transaction to export. It must not be after the last transaction of the
     ///     served tree.
-    ///   - withAuthors: Whether the records keep their authors.
     ///   - complete: Called on a background thread, with the piece, or with nil if the piece cannot
     ///     be read from the files.
     package func export(
-        after place: HistoryPosition, through limit: Zxid, withAuthors: Bool = true,
+        after place: HistoryPosition, through limit: Zxid,
         complete: @escaping @Sendable ([UInt8]?) -> Void
     ) {
         // The piece is copied from the files, record by record, because a single transaction may be
         // too large for the memory. So all transactions must first be written to the files.
         writer.async {
             self.write()
-            self.reader.async { complete(self.piece(after: place, through: limit, withAuthors)) }
+            self.reader.async { complete(self.piece(after: place, through: limit)) }
         }
     }
 
-    private func piece(after place: HistoryPosition, through limit: Zxid, _ withAuthors: Bool)
+    private func piece(after place: HistoryPosition, through limit: Zxid)
         -> [UInt8]?
     {
         let isWritten = state.withLock { state in
@@ -41,7 +40,7 @@ extension ChangeHistory {
             let end = next == nil ? listing.size : try file.size()
             return try piece(
                 of: file, segment: segment, to: end, after: place, through: limit,
-                isNewest: next == nil, withAuthors: withAuthors)
+                isNewest: next == nil)
         } catch {
             handleReadError(segment, next: next, error)
             return nil
@@ -54,7 +53,7 @@ extension ChangeHistory {
 
     private func piece(
         of file: any DiskFile, segment: HistorySegment, to end: Int, after place: HistoryPosition,
-        through limit: Zxid, isNewest: Bool, withAuthors: Bool
+        through limit: Zxid, isNewest: Bool
     ) throws(StorageError) -> [UInt8] {
         // A member requests one piece after the other. So a piece often begins where the last
         // exported piece ended. If so, reading starts there.
@@ -95,11 +94,7 @@ extension ChangeHistory {
                 complete = open ?? complete
                 open = head.zxid
             }
-            HistoryRecord.append(
-                payload: withAuthors
-                    ? record.remainingBytes() : head.withoutAuthor(record.remainingBytes()),
-                to: &bytes
-            )
+            HistoryRecord.append(payload: record.remainingBytes(), to: &bytes)
         }
         guard records.offset == end else {
             throw .damagedFile(path: segment.path, problem: "a record is damaged")

@@ -23,8 +23,6 @@ enum HistoryRecord {
         /// The number of changes in this record and in the transaction's later records; 0 for a
         /// mark.
         var remaining = 0
-        /// Where the author is in the payload; nil if there is none.
-        private var author: Range<Int>?
 
         /// Nil if the record has an unknown tag. Throws an error if it is too short.
         init?(_ payload: JuteReader) throws(JuteError) {
@@ -36,16 +34,6 @@ enum HistoryRecord {
             // Skips the session and the operation.
             try reader.skip(12)
             remaining = Int(try reader.readInt())
-            guard tag == .authoredPart else { return }
-            let start = reader.index - payload.index
-            _ = try reader.readBufferRange()
-            author = start..<reader.index - payload.index
-        }
-
-        func withoutAuthor(_ payload: [UInt8]) -> [UInt8] {
-            guard let author else { return payload }
-            return [Tag.part.rawValue] + payload[1..<author.lowerBound]
-                + payload[author.upperBound...]
         }
     }
 

@@ -75,7 +75,7 @@ extension EpochEnds {
     fileprivate init(from reader: inout JuteReader) throws(JuteError) {
         self.init()
         let count = try reader.readInt()
-        guard count >= 0, Int(count) <= reader.remaining / 8 else {
+        guard count >= 0, Int(count) <= reader.remaining / Self.entryBytes else {
             throw .badLength(count)
         }
         var zxids: [Zxid] = []
@@ -84,10 +84,8 @@ extension EpochEnds {
             guard zxid > zxids.last ?? .zero else { throw .badValue }
             zxids.append(zxid)
         }
-        // Earlier versions of Aviary send no checksums.
-        let hasChecksums = reader.remaining >= 4 * zxids.count
         for zxid in zxids {
-            let beginning = hasChecksums ? UInt32(bitPattern: try reader.readInt()) : 0
+            let beginning = UInt32(bitPattern: try reader.readInt())
             append(EpochEnd(last: zxid, beginning: beginning))
         }
     }

@@ -159,7 +159,7 @@ struct Learner: Sendable {
         // With an outdated address, this server may have reached the leader of another ensemble.
         info.ensemble = state.committedName ?? state.namesInVotes[leader]
         info.clusterName = state.clusterName
-        info.obeys = .newest
+        info.obeysAccessList = true
         state.perform(
             .sendToLeader(
                 QuorumPacket(

@@ -13,13 +13,4 @@ package enum AccessZnode {
 extension DataTree {
     /// Whether access is replicated.
     package var hasAccessList: Bool { acl(of: SystemPath.access) == AccessZnode.acl }
-
-    /// What each member must obey. The first JSON members of the list say so.
-    package var accessLevel: AccessLevel {
-        guard hasAccessList, let znode = find(SystemPath.access) else { return .none }
-        return withData(of: znode) { list in
-            AccessLevel.allCases.last { list?.starts(with: ("{" + $0.jsonMarks).utf8) == true }
-                ?? .tokens
-        }
-    }
 }

@@ -72,10 +72,11 @@ extension NodeSettings {
         let retention =
             replica.keyRetentionMs < KeyRetention.usualMs
             ? #""keyRetentionMs":\#(replica.keyRetentionMs),"# : ""
+        // Only members of 0.8 read the last line. They search for its exact bytes.
         announcement = Array(
             """
             {"http":"\(configuration.http.address)",\(secure)\(retention)"version":"\(Aviary.version)",\
-            \(Replica.largeRecordsMark),\(NodeAnnouncement.slotsMark),\(AccessLevel.newest.jsonMarks)}
+            "largeRecords":true,"slots":true,"extended":true,"shared":true}
             """.utf8)
         waitLimit = configuration.http.waitLimit
         waitsPerAddress = configuration.http.waitLimitPerAddress

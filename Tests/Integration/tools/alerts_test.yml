@@ -132,7 +132,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="AviaryNodeBehind"}', value: 20}
           - {labels: '{alertname="AviaryAlarm"}', value: 20}
-  # During an upgrade, only the member of 0.6 makes its backups. It exports no interval, and no finding for its tree.
+  # Only one member makes its backups. It exports no interval, and no finding for its tree.
   - interval: 1m
     input_series:
       - {series: 'aviary_backup_time_seconds{job="aviary",instance="old"}', values: 0+60x20}

@@ -15,7 +15,7 @@ package struct JoinClient: Sendable {
         package let members: [UInt8]
         /// The name of the ensemble, and of those that it has replaced.
         package let ensembles: [String]
-        /// The value of `/aviary/lineage`; empty from version 0.4.
+        /// The value of `/aviary/lineage`.
         package let lineage: [UInt8]
         package let generation: Int
         package let settings: [String: String]
@@ -110,8 +110,9 @@ package struct JoinClient: Sendable {
                 json.member("role", asObserver ? "observer" : "participant")
                 json.member("replaces", ifPresent: replacing)
                 json.member("declaredAs", ifPresent: declaredAs)
-            }.with(header: "Request-Timeout", "5s").with(header: "Aviary-Extended", "true").with(
-                header: "Aviary-Shared", "true")
+            }.with(header: "Request-Timeout", "5s")
+            // Without these, a member of 0.8 refuses the join if it has an issuer or a public subtree.
+            .with(header: "Aviary-Extended", "true").with(header: "Aviary-Shared", "true")
         request.patience = .seconds(12)
         let answer = try await client.send(request.repeatable()).json()
         guard let id = answer["id"]?.integer, let generation = answer["generation"]?.integer else {
