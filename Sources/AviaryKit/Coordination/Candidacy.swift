@@ -100,7 +100,7 @@ package struct Candidacy: Sendable {
             guard nextWait > .zero else { throw busy }
             if !exchange(&hasWaited, with: true) { onQueue() }
             // A node may still withdraw the entry for a lost copy. Only a write rules that out.
-            if await waitForTurn(entry), !hasLostCopy, await isConfirmedFirst(entry) {
+            if await waitForTurn(entry), !hasLostCopy {
                 try await renewSessionIfStale(session)
                 return entry
             }
@@ -126,12 +126,16 @@ package struct Candidacy: Sendable {
         max(.zero, min(deadline.map { $0 - .now } ?? .seconds(10), .seconds(10)))
     }
 
-    /// Reads an entry until one node calls it the first, and returns whether that has happened. Asking
-    /// for the lock again would be a write.
+    /// Reads an entry until it is the first, and returns whether that has happened. Asking for the lock
+    /// again would be a write.
     private func waitForTurn(_ entry: Entry) async -> Bool {
         do throws(AviaryError) {
-            let read = try entryReadRequest(entry, consistency: "local")
-                .ending(at: deadline.map { $0 + .milliseconds(500) })
+            // A local read proves nothing: a lagging node may call a deleted entry the first.
+            let read = try Request(
+                .GET, "locks", at: path + "/" + entry.token, ["consistency": "linearizable"]
+            )
+            .with(header: "Aviary-Min-Zxid", entry.zxid)
+            .ending(at: deadline.map { $0 + .milliseconds(500) })
             while case let wait = nextWait, wait > .zero {
                 if try await client.send(read.waiting(wait)).decoded(as: Entry.self).position == nil
                 {
@@ -139,28 +143,9 @@ package struct Candidacy: Sendable {
                 }
             }
         } catch {
-            // The entry is gone, no node answers, or the node is too old for this read. The next
-            // request for the lock deals with each of these.
+            // The entry is gone, or no node with a leader answers. The next request for the lock deals
+            // with both.
         }
         return false
-    }
-
-    /// The waiting read is local, so a lagging node may have called a deleted entry the first. It
-    /// cannot confirm the turn itself, because a node before 0.7 never asks a quorum after a wait.
-    private func isConfirmedFirst(_ entry: Entry) async -> Bool {
-        do throws(AviaryError) {
-            let read = try entryReadRequest(entry, consistency: "linearizable").ending(at: cutoff)
-            return try await client.send(read).decoded(as: Entry.self).position == nil
-        } catch {
-            // The next request for the lock decides.
-            return false
-        }
-    }
-
-    private func entryReadRequest(_ entry: Entry, consistency: String) throws(AviaryError)
-        -> Request
-    {
-        try Request(.GET, "locks", at: path + "/" + entry.token, ["consistency": consistency])
-            .with(header: "Aviary-Min-Zxid", entry.zxid)
     }
 }

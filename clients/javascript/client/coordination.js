@@ -40,27 +40,33 @@ const polls = new Semaphore(globalThis.location ? 0 : 256)
  * Reads a resource after each change of a subtree, until it is missing or `isDone`.
  * It listens to the bell only until a long poll is free.
  * @param {Client} client
- * @param {{ path: string, target: string, zxid: string, until?: string, isDone?: (json: any) => boolean }} subject It exists at the zxid.
+ * @param {{ path: string, target: string, zxid: string, query: object, until?: string, isDone?: (json: any) => boolean }} subject It exists at the zxid.
  * @param {AbortSignal} signal
- * @returns {{ isPoll: () => boolean, ended: Promise<void> }}
+ * @returns {{ isPoll: () => boolean, ended: Promise<'done' | 'missing' | undefined> }}
  */
-function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) {
+function watch({ sender, bell }, { path, target, zxid, query, until, isDone }, signal) {
   let isPoll = false
-  const isOver = async (/** @type {import('./sender.js').Request} */ request) => {
-    const answer = await sender.persist(target, { ...request, query: { ...request.query, ...local }, headers: { ...request.headers, 'Aviary-Min-Zxid': zxid } })
+  /** @param {import('./sender.js').Request} request @returns {Promise<'done' | 'missing' | undefined>} */
+  async function ending(request) {
+    const answer = await sender.persist(target, { ...request, query: { ...request.query, ...query }, headers: { ...request.headers, 'Aviary-Min-Zxid': zxid } })
       .catch(error => { if (error?.status !== 404) throw error })
-    return !answer || isDone?.(answer.json)
+    if (!answer) return 'missing'
+    return isDone?.(answer.json) ? 'done' : undefined
   }
   /** @param {AbortSignal} signal */
   async function poll(signal) {
     const request = { query: { until, wait: '10s' }, headers: { 'Request-Timeout': '2s' }, patience: 13_000, signal }
-    while (!await isOver(request)) continue
+    for (;;) {
+      const found = await ending(request)
+      if (found) return found
+    }
   }
   /** @param {AbortSignal} signal */
   async function listen(signal) {
     for await (const changed of bell.changes(path, signal)) {
       if (changed > zxid) zxid = changed
-      if (await isOver({ signal })) return
+      const found = await ending({ signal })
+      if (found) return found
     }
   }
   const polling = following(signal)
@@ -82,17 +88,17 @@ function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) 
  * @param {string} path
  * @param {{ token: string, zxid: string, hasStrayRequest: boolean }} entry
  * @param {AbortSignal} signal
- * @returns {{ hasBegun: () => boolean, isPoll: () => boolean, ended: Promise<void>, cancelStart: () => void }}
+ * @returns {{ hasBegun: () => boolean, isPoll: () => boolean, ended: Promise<unknown>, cancelStart: () => void }}
  */
 function watchLater(client, path, { token, zxid, hasStrayRequest }, signal) {
   const znode = `${path}/${token}`
   let isPoll = () => false
   let hasBegun = false
   let timer = 0
-  /** @type {Promise<void>} */
+  /** @type {Promise<unknown>} */
   const ended = new Promise(resolve => {
     const start = () => {
-      const started = watch(client, { path: znode, target: '/v1/znodes' + escapePath(znode), zxid, until: 'deleted' }, signal)
+      const started = watch(client, { path: znode, target: '/v1/znodes' + escapePath(znode), zxid, query: local, until: 'deleted' }, signal)
       hasBegun = true
       isPoll = started.isPoll
       resolve(started.ended)
@@ -203,13 +209,10 @@ async function acquire(client, { target, path, body, mayWait, onQueued }, sessio
       onQueued()
       // Asking for the lock again would be a write, and the whole queue can be long.
       const own = `/v1/locks${escapePath(`${path}/${entry.token}`)}`
-      await watch(client, { path, target: own, zxid, isDone: ({ position }) => position == null }, signal).ended
+      // A local read proves nothing: a lagging node may call a deleted entry the first.
+      const turn = await watch(client, { path, target: own, zxid, query: current, isDone: ({ position }) => position == null }, signal).ended
       // A node may still withdraw the entry for a lost request. Only a write rules that out.
-      if (unanswered) continue
-      // The waiting read is local, so a lagging node may have called a deleted entry the first.
-      // It cannot confirm the turn itself, because a node before 0.7 never asks a quorum after a wait.
-      const confirmed = await client.sender.persist(own, { query: current, signal }).catch(expecting('no-node'))
-      if (!confirmed || confirmed.json.token !== entry.token || confirmed.json.position != null) continue
+      if (turn !== 'done' || unanswered) continue
     }
     // This program may have been paused since the node has answered.
     for (let round = 0; session.remaining < session.timeout / 2; round++) {
@@ -224,7 +227,7 @@ async function acquire(client, { target, path, body, mayWait, onQueued }, sessio
  * @template T
  * @param {Client} client
  * @param {string} path
- * @param {{ token: string, zxid: string, deleted: Promise<void> }} entry
+ * @param {{ token: string, zxid: string, deleted: Promise<unknown> }} entry
  * @param {Session} session
  * @param {AbortSignal | undefined} cancelled Tells the work to stop. The lock is kept until it has.
  * @param {(lock: Lock) => T | Promise<T>} work

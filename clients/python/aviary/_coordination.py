@@ -164,20 +164,13 @@ async def _acquire(sender: Sender, request: Request, loan: Loan, left: _Wait) ->
         entry = answer.json()
         if answer.status_code != 202:
             break
-        # Asking for the lock again would be a write.
-        after = {"Aviary-Min-Zxid": entry["zxid"]}
-        # A node before 0.7 never asks a quorum after a wait, so `_is_first` confirms the turn.
-        local = {"consistency": "local"}
-        read = Request("GET", f"{request.target}/{entry['token']}", local, after, wait=10)
         try:
             async with asyncio.timeout(finite(left.in_queue)):
-                with expecting("no-node"):
-                    while "position" in (await sender.persist(read)).json():
-                        pass
+                is_first = await _wait_for_turn(sender, request.target, entry)
         except TimeoutError:
             raise AviaryError("held", "Another client holds the lock.") from None
         # A node may still withdraw the entry for a lost request. Only a write rules that out.
-        if not loan.has_stray_request and await _is_first(sender, read, left):
+        if is_first and not loan.has_stray_request:
             break
     # This program may have been paused since the node has answered.
     while session.remaining < session.timeout / 2:
@@ -189,13 +182,15 @@ async def _acquire(sender: Sender, request: Request, loan: Loan, left: _Wait) ->
     return entry
 
 
-async def _is_first(sender: Sender, read: Request, left: _Wait) -> bool:
-    """The waiting read is local, so a lagging node may have called a deleted entry the first."""
-    confirmation = replace(read, query={"consistency": "linearizable"}, wait=0)
+async def _wait_for_turn(sender: Sender, queue: str, entry: Any) -> bool:
+    """False if the entry is gone. Asking for the lock again would be a write."""
+    # A local read proves nothing: a lagging node may call a deleted entry the first.
+    current, after = {"consistency": "linearizable"}, {"Aviary-Min-Zxid": entry["zxid"]}
+    read = Request("GET", f"{queue}/{entry['token']}", current, after, wait=10)
     with expecting("no-node"):
-        place = (await sender.send(confirmation, left.for_answer)).json()
-        # A node of version 0.2 answers with a queue instead, which has no token.
-        return "token" in place and "position" not in place
+        while "position" in (await sender.persist(read)).json():
+            pass
+        return True
     return False
 
 
