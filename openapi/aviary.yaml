@@ -1738,7 +1738,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, role, subtree, identities]
+                required: [name, role, subtrees, identities]
                 properties:
                   name:
                     description: The owner of the token or certificate.
@@ -1749,9 +1749,6 @@ paths:
                   rules: {type: array, items: {type: string}, description: The rules that a JWT matches.}
                   claims: {type: object, description: The verified claims of a JWT.}
                   public: {type: array, items: {type: string}, description: The public subtrees in which the client has a role.}
-                  subtree:
-                    description: The first of `subtrees`; null for the whole tree.
-                    type: [string, 'null']
                   subtrees:
                     description: Where the token or certificate has which role. `role` is the highest.
                     type: array
@@ -4430,19 +4427,9 @@ components:
           description: How many znodes have children that an ACL hides from the client.
           type: integer
         children:
-          description: The subtrees of the children, the largest first.
-          type: array
-          items:
-            type: object
-            required: [name, znodes, bytes]
-            properties:
-              name: {type: string}
-              znodes: {type: integer}
-              bytes: {type: integer, format: int64}
-        mainChildren:
           description: >-
-            Present if `limit` cuts `children`, as are the next three members. It lists as many
-            subtrees: those with the greatest share of either the bytes or the znodes, the largest first.
+            The subtrees of the children, the largest first. If `limit` cuts the list, it has those with
+            the greatest share of either the bytes or the znodes.
           type: array
           items:
             type: object
@@ -4451,7 +4438,7 @@ components:
               name: {type: string}
               znodes: {type: integer}
               bytes: {type: integer, format: int64}
-        otherChildren: {type: integer, description: How many children `mainChildren` leaves out.}
+        otherChildren: {type: integer, description: 'How many children `limit` leaves out. Without any, this and the next two are absent.'}
         otherZnodes: {type: integer, description: The znodes in their subtrees.}
         otherBytes: {type: integer, format: int64, description: The size of their values.}
     TargetGroup:

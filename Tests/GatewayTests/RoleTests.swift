@@ -130,7 +130,7 @@ import Testing
                 "/v1/whoami", token("tenant") + [("Aviary-Auth", "digest bob:secret")])
             #expect(
                 answer.text == """
-                    {"name":"tenant","role":"write","subtree":"/apps/a",\
+                    {"name":"tenant","role":"write",\
                     "subtrees":[{"path":"/apps/a","role":"write"}],"identities":[\
                     {"scheme":"ip","id":"127.0.0.1"},{"scheme":"digest","id":"bob"}]}
 

@@ -135,12 +135,12 @@ async function search(text, place, signal) {
 }
 
 /**
- * @param {{ path: string, znodes: number, bytes: number, hidden: number, children: any[], mainChildren?: any[],
+ * @param {{ path: string, znodes: number, bytes: number, hidden: number, children: any[],
  *   otherChildren?: number, otherZnodes?: number, otherBytes?: number }} sizes
  */
-export const sizesView = ({ path, znodes, bytes, hidden, children, mainChildren = children, otherChildren = 0, otherZnodes = 0, otherBytes = 0 }) => [
+export const sizesView = ({ path, znodes, bytes, hidden, children, otherChildren = 0, otherZnodes = 0, otherBytes = 0 }) => [
   h('p', `${plural(znodes, 'znode')}, with ${size(bytes)} of values.`, hidden > 0 && ' ACLs hide more.'),
-  mainChildren.length > 0 && table(['Largest children', 'Znodes', 'Values', 'Share'], mainChildren.map(child => row(
+  children.length > 0 && table(['Largest children', 'Znodes', 'Values', 'Share'], children.map(child => row(
     child.name, pathLink(childPath(path, child.name), child.name), count(child.znodes), size(child.bytes),
     h('progress', { value: child.bytes, max: bytes || 1, 'aria-label': 'Share' })))),
   otherChildren > 0 && h('p.muted',

@@ -77,8 +77,8 @@ struct SizeCommand: ClientCommand {
             try await client.send(request.withLongTimeout()).json()
         }
         if format.json { return output(json: total) }
-        let listed =
-            total["mainChildren"] == nil ? total[all: "children"] : total[all: "mainChildren"]
+        // A node of 0.8 has its best choice in `mainChildren`.
+        let listed = total["mainChildren"]?.array ?? total[all: "children"]
         let rows = ([total] + listed).map { part in
             let place = part["name"]?.string.map { path.path.appending($0.utf8) } ?? path.path
             return [sizeText(part["bytes"]?.integer ?? 0), part[cell: "znodes"], "\(place)"]

@@ -101,7 +101,6 @@ struct StaticResources: Sendable {
                     $0.principal.proof == credentials.principal?.proof
                 }
                 json.member("expires", ifPresent: stored?.expires)
-                json.member("subtree", credentials.principal?.subtree)
                 json.objects("subtrees", elements: credentials.principal?.grants ?? []) {
                     json, grant in
                     json.member("path", grant.subtree ?? .root)

@@ -36,9 +36,6 @@ struct ChildRanking<Child> {
         bytes += valueBytes
     }
 
-    /// The subtrees with the most bytes, the largest first.
-    var largest: [Subtree] { Array(candidates.sorted(by: Self.isLarger).prefix(limit)) }
-
     /// The subtrees with the greatest share of either the bytes or the znodes, the largest first.
     var main: [Subtree] {
         finalists.sorted { (share(of: $0), $1.place) > (share(of: $1), $0.place) }

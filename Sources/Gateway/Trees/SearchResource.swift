@@ -78,11 +78,9 @@ struct SearchResource: Sendable {
             json.member("znodes", ranking.znodes + 1)
             json.member("bytes", ranking.bytes + Int(tree.stat(of: top).dataLength))
             json.member("hidden", walk.hidden)
-            json.objects("children", elements: ranking.largest) { write($1, to: &$0) }
-            // Without a cut, both lists would be the same.
-            guard ranking.children > limit else { return }
             let main = ranking.main
-            json.objects("mainChildren", elements: main) { write($1, to: &$0) }
+            json.objects("children", elements: main) { write($1, to: &$0) }
+            guard ranking.children > limit else { return }
             json.member("otherChildren", ranking.children - main.count)
             json.member("otherZnodes", main.reduce(ranking.znodes) { $0 - $1.znodes })
             json.member("otherBytes", main.reduce(ranking.bytes) { $0 - $1.bytes })

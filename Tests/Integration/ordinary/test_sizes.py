@@ -22,7 +22,7 @@ def test_the_child_with_the_most_znodes_is_listed(running, siblings, crowded):
     assert (rows[0], rows[-1]) == (["1", f"{top}/large"], ["301", top + crowded])
     assert f"not listed: {siblings - 18} children, with {siblings - 18} znodes" in ended.stderr
     sizes = running.http.get(f"/v1/sizes{top}").expect(200).json
-    assert [child["bytes"] for child in sizes["children"]] == [900] + [5] * 19
+    assert [child["bytes"] for child in sizes["children"]] == [900] + [5] * 18 + [0]
     assert sizes["otherBytes"] == 5 * (siblings - 18)
 
 

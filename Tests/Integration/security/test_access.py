@@ -231,7 +231,7 @@ def test_the_example_file_and_the_recipe_of_the_page_make_a_token(make_ensemble,
     token = subprocess.run(script, cwd=tmp_path, capture_output=True, check=True, text=True).stdout
     http = make_ensemble(ALONE, {"http.tokens": tmp_path / "tls/tokens"})[1].http
     me = http.get("/v1/whoami", **bearer(token)).expect(200).json
-    assert (me["name"], me["role"], me["subtree"]) == ("dashboard", "read", None)
+    assert (me["name"], me["role"], me["subtrees"]) == ("dashboard", "read", [{"path": "/", "role": "read"}])
     http.put(znode("/x"), **bearer(token)).problem(403, "forbidden")
     # The file contains no secret: a hash does not work as a token.
     hashed = (tmp_path / "tls/tokens").read_text().split()[-1]
