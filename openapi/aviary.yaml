@@ -1389,7 +1389,7 @@ paths:
         the history go on without the values.
 
         This cannot be undone, so it needs `If-Match` with the `ETag` of a dry run. The response is 409
-        `needs-upgrade` unless all members are known to run Aviary 0.4 or later.
+        `needs-upgrade` unless all members are known to run Aviary.
       security: [{}, {admin: []}]
       parameters:
         - name: If-Match
@@ -1707,7 +1707,7 @@ paths:
       description: |
         Each node keeps this in memory. A node that has restarted, or was paused or cut off, asks
         another member for what it has missed, a few seconds after it has a leader again. Times are
-        milliseconds since 1970, by this node's clock. A node of 0.7 has only `samples` and `incidents`.
+        milliseconds since 1970, by this node's clock.
       responses:
         '200':
           description: Each list begins with its oldest entry.
@@ -2086,7 +2086,7 @@ paths:
       summary: Turn replicated access on; for administrators.
       description: |
         Takes over the lines of `http.tokens`, which have no effect afterwards. This cannot be undone, and
-        ZooKeeper and Aviary before 0.4 can no longer be members. A later call takes over new lines.
+        ZooKeeper servers can no longer be members. A later call takes over new lines.
         The response is 409 `needs-upgrade` if a member is too old or down, and `tokens-differ` if the files differ.
       security: [{}, {admin: []}]
       parameters:
@@ -2230,7 +2230,7 @@ paths:
       summary: Trust an issuer of JWTs; for administrators.
       description: |
         The node fetches the issuer's keys, or answers 409 `bad-issuer`. A second request replaces the settings
-        and keeps the rules. Needs replicated access, and Aviary 0.5 on all members.
+        and keeps the rules. Needs replicated access.
       security: [{}, {admin: []}]
       requestBody:
         required: true
@@ -2424,7 +2424,7 @@ paths:
       summary: Let anybody read a subtree; for administrators.
       description: |
         Clients without a role, and pages of any origin, can then read and follow its present values.
-        Needs replicated access, and Aviary 0.5 on all members. The subtree need not exist.
+        Needs replicated access. The subtree need not exist.
       security: [{}, {admin: []}]
       responses:
         '200':
@@ -3215,7 +3215,7 @@ paths:
         Without a `position`, the entry holds the lock. A node confirms this with a quorum before it
         says so, also at the end of a wait. If it cannot, the response is 503, as for a linearizable
         read. A response with a `position` may be stale, and so may every response to
-        `consistency=local`. Nodes of version 0.6 and earlier do not confirm.
+        `consistency=local`.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
         Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
@@ -3400,7 +3400,7 @@ paths:
         Without a `position`, the entry leads. A node confirms this with a quorum before it
         says so, also at the end of a wait. If it cannot, the response is 503, as for a linearizable
         read. A response with a `position` may be stale, and so may every response to
-        `consistency=local`. Nodes of version 0.6 and earlier do not confirm.
+        `consistency=local`.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
         Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
@@ -4056,7 +4056,7 @@ components:
       in: header
       description: |
         Why the client writes, for the history. UTF-8, which may be percent-encoded. The first line is
-        stored, in at most 256 bytes. Beside a member before 0.5, the write succeeds without the message,
+        stored, in at most 256 bytes. Beside a ZooKeeper member, the write succeeds without the message,
         and the response says so in the header `Aviary-Warning`.
       schema: {type: string}
     ifNoneMatch:
@@ -5012,7 +5012,7 @@ components:
               subscriptions: {type: integer, description: The waiting requests and streams.}
               lastUse: {type: integer, format: int64, description: In milliseconds since 1970.}
         missing:
-          description: The members that have not answered, or do not run Aviary 0.5.
+          description: The members that have not answered, or run ZooKeeper.
           type: array
           items: {type: integer}
     Watcher:
@@ -5285,7 +5285,7 @@ components:
         readsPerSecond: {type: integer}
         writesPerSecond: {type: integer}
         failedReadsPerSecond:
-          description: The part of `readsPerSecond` that got 429, or 500 or more. A node of 0.7 lacks it.
+          description: The part of `readsPerSecond` that got 429, or 500 or more.
           type: integer
         failedWritesPerSecond: {type: integer, description: The same for `writesPerSecond`.}
         p50Us:
@@ -5327,7 +5327,7 @@ components:
         condition:
           description: >-
             The verdict. `down`: there is no leader, so writes fail. `attention`: there is one, but
-            `advice` is not empty. `ok`: neither. A node of 0.7 lacks it.
+            `advice` is not empty. `ok`: neither.
           type: string
           enum: [ok, attention, down]
         healthy: {type: boolean, description: Whether there is a leader with a quorum.}

@@ -4,7 +4,7 @@ package enum SystemPath {
     package static let aviary: ZnodePath = "/aviary"
     /// Each member publishes its HTTP address in an ephemeral child of this znode.
     package static let nodes: ZnodePath = "/aviary/nodes"
-    /// Since version 0.4, each member keeps a persistent copy of that announcement here.
+    /// Each member keeps a persistent copy of that announcement here.
     package static let members: ZnodePath = "/aviary/members"
     /// The key that signs session tokens. No HTTP client can read this znode, whatever its ACL
     /// allows.

@@ -7,7 +7,7 @@ package struct ClientRegistry: Equatable, Sendable {
         package let principal: Principal
         package let created: Int64
         package var expires: Int64?
-        /// The administrator's name. It is lost when a member of version 0.5 changes the list.
+        /// The administrator's name. A stored list may lack it.
         package var maker: String?
 
         package func isValid(at now: Int64) -> Bool { now < expires ?? .max }

@@ -8,7 +8,7 @@ package struct MemberRegistry: Equatable, Sendable {
     package struct Invitation: Equatable, Sendable {
         let hash: String
         package let expires: Int64
-        /// The administrator's name. It is lost when a member of version 0.4 changes the list.
+        /// The administrator's name. A stored list may lack it.
         package var maker: String?
         /// The key and the hashed proof of the node that has used it.
         var key: String?

@@ -125,7 +125,7 @@ export async function askToTakeOver(isReplicated, done) {
     title: isReplicated ? 'Take over the tokens file?' : 'Turn on replicated access?',
     content: [
       h('p.notice.warning', h('strong', 'This cannot be undone.'),
-        !isReplicated && ' From then on, the ensemble refuses ZooKeeper servers and Aviary before version 0.4 as members.'),
+        !isReplicated && ' From then on, the ensemble refuses ZooKeeper servers as members.'),
       h('p', names.length
         ? `The ensemble takes over these names from the tokens file: ${names.join(', ')}. Their tokens keep working, but deleting a line no longer revokes one.`
         : 'There are no tokens to take over from a file.'),

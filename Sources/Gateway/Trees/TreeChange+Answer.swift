@@ -38,7 +38,7 @@ extension TreeChange {
     private static func warning(about queue: ZnodePath) -> String {
         """
         New sequential children of \(queue) may get lower numbers than the restored ones, because \
-        the leader is ZooKeeper or an older Aviary. Empty such a queue before you add to it.
+        the leader is ZooKeeper. Empty such a queue before you add to it.
         """
     }
 }

@@ -6,7 +6,7 @@ package struct TxnRecord: Equatable, Sendable {
     package let txn: Txn
     /// Nil for error transactions, and for transactions of ZooKeeper before 3.6.
     package let digest: TxnDigest?
-    /// The stored form of a `Attribution`. It follows the digest, where ZooKeeper and version 0.2 stop
+    /// The stored form of a `Attribution`. It follows the digest, where ZooKeeper stops
     /// reading.
     package let author: String?
     /// The bytes of the transaction, as in a log record and in a PROPOSAL.

@@ -196,7 +196,7 @@ extension ConfigurationKey {
             "how much history is kept; less if the disk lacks room, also for backups"),
         .init(
             "idempotency.retention", .duration, \.gateway.keyRetention, default: "10m",
-            "how long an idempotency key is kept, at least; for more writes, use 60s (not less) with clients of version 0.6"
+            "how long an idempotency key is kept, at least; for more writes, use 60s"
         ),
         .init(
             "recovery.maxLostTransactions", .number(atLeast: 0), \.gateway.maxLostTransactions,

@@ -205,7 +205,7 @@ struct AccessCommand: AsyncParsableCommand {
                     let text = """
                         The ensemble takes over these names of http.tokens: \(names.isEmpty ? "(none)" : names).
                         Their lines then have no effect, and only `aviary access revoke` revokes them.
-                        This cannot be undone. ZooKeeper, and Aviary before 0.4, can no longer be members.
+                        This cannot be undone. ZooKeeper servers can no longer be members.
                         """
                     asJSON ? printNotice(text) : output(line: text)
                     return true

@@ -20,7 +20,7 @@ struct ClientsCommand: AdministrativeCommand {
         let report = try await client.send(Request(.GET, "/v1/clients")).json()
         for id in report[all: "missing"].compactMap(\.integer) {
             printNotice(
-                "warning: the counts of member \(id) are missing; it is down, or does not run Aviary 0.5"
+                "warning: the counts of member \(id) are missing; it is down, or runs ZooKeeper"
             )
         }
         if format.json { return output(json: report) }
