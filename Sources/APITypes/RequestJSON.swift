@@ -11,8 +11,17 @@ extension JSONValue {
         do throws(JSONError) {
             self = try JSONParser.parse(TextDecoder.utf8(of: body))
         } catch {
-            throw Problem(.badRequest, "The body cannot be read as JSON: \(error).")
+            throw Problem(encodingOf: body)
+                ?? Problem(.badRequest, "The body cannot be read as JSON: \(error).")
         }
+    }
+}
+
+extension Problem {
+    /// The cause of a parser's error, if that is the body's encoding.
+    package init?(encodingOf body: [UInt8]) {
+        guard let error = EncodingError(in: TextDecoder.utf8(of: body)) else { return nil }
+        self.init(.badRequest, "The body \(error).")
     }
 }
 

@@ -48,7 +48,17 @@ extension AdministrativeCommand {
 
 /// A token, or the one in `@FILE`.
 func readToken(_ argument: String) throws(AviaryError) -> String {
-    argument.hasPrefix("@") ? TextDecoder.value(in: try readInput(argument)) : argument.trimmed
+    argument.hasPrefix("@") ? try readInput(argument, as: TextDecoder.value) : argument.trimmed
+}
+
+/// Like `readInput`, for text. `decode` is a function of `TextDecoder`.
+func readInput<Decoded>(_ argument: String, as decode: ([UInt8]) throws(EncodingError) -> Decoded)
+    throws(AviaryError) -> Decoded
+{
+    let content = try readInput(argument)
+    do { return try decode(content) } catch {
+        throw AviaryError(.usage, "\(argument.trimmingPrefix("@")) \(error)")
+    }
 }
 
 /// The value of an environment variable; nil if it is missing or empty.

@@ -187,7 +187,7 @@ package final class RecoveryCoordinator: Sendable {
     /// discard its data. Its first line must be the report's digest. The node removes the file, even
     /// if the digest is wrong.
     private func checkForFlag() throws(StorageError) {
-        guard let digest = try readFlagFile() else { return }
+        guard let content = try readFlagFile() else { return }
         let report = report
         // Shortly after a start, the node does not know yet whether it is held. Keep the file until
         // this is known.
@@ -195,6 +195,10 @@ package final class RecoveryCoordinator: Sendable {
         try removeFlagFile()
         guard let report else {
             return warn("flags/force_recovery is refused: the node is not held")
+        }
+        let digest: String
+        do { digest = try TextDecoder.value(in: content) } catch {
+            return warn("flags/force_recovery is refused: it \(error)")
         }
         guard report.digest == digest else {
             return warn("flags/force_recovery is refused: the report's digest is \(report.digest)")
@@ -228,12 +232,9 @@ package final class RecoveryCoordinator: Sendable {
 
     private var flagPath: String { dataDirectory + "/flags/force_recovery" }
 
-    /// The first line of `flags/force_recovery`; nil if the file does not exist.
-    private func readFlagFile() throws(StorageError) -> String? {
-        guard try disk.exists(flagPath), let bytes = try disk.content(of: flagPath) else {
-            return nil
-        }
-        return TextDecoder.value(in: bytes)
+    /// Nil if the file does not exist.
+    private func readFlagFile() throws(StorageError) -> [UInt8]? {
+        try disk.exists(flagPath) ? disk.content(of: flagPath) : nil
     }
 
     /// Removes the file `flags/force_recovery`, so that it is used only once.

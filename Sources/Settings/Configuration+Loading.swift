@@ -74,8 +74,11 @@ extension ConfigurationDraft {
                 )
                 continue
             }
-            if line.isLatin1 {
-                warnings.append("\(origin): is not UTF-8, so it is read as ISO 8859-1, as in Java")
+            if let problem = line.problem {
+                collectProblem { _ throws(ConfigurationError) in
+                    throw ConfigurationError(origin: origin, problem: problem)
+                }
+                continue
             }
             // An invisible character or a quote must not hide a key.
             let visible = line.key.utf8.filter { 0x21...0x7E ~= $0 && !"\"'".utf8.contains($0) }

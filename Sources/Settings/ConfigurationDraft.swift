@@ -161,8 +161,12 @@ extension ConfigurationDraft {
         if let path = configuration.ensemble.membersFile {
             for line in try PropertiesFile(reading: path).lines {
                 let text = Array("\(line.key)=\(TypedValue(line.value).bare)".utf8)
+                let origin = "\(path):\(line.number)"
                 collectProblem { draft throws(ConfigurationError) in
-                    try draft.readLines(text, from: "\(path):\(line.number)")
+                    if let problem = line.problem {
+                        throw ConfigurationError(origin: origin, problem: problem)
+                    }
+                    try draft.readLines(text, from: origin)
                 }
             }
             // Static members always have the version 0.
@@ -261,7 +265,11 @@ extension ConfigurationDraft {
 
     private static func storedServerID(_ path: String) throws(ConfigurationError) -> PeerID? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }
-        let text = TextDecoder.value(in: Array(try textLines(of: path).joined(separator: [0x0A])))
+        let content = Array(try textLines(of: path).joined(separator: [0x0A]))
+        let text: String
+        do { text = try TextDecoder.value(in: content) } catch {
+            throw ConfigurationError(origin: path, problem: error.description)
+        }
         do throws(BadValue) {
             return try ValueFormat<PeerID>.id(text)
         } catch {

@@ -37,10 +37,17 @@ package struct KeyFile: Equatable, Sendable {
         while content.count <= KeyFile.maxBytes {
             let count = Glibc.read(descriptor, &piece, piece.count)
             guard count >= 0 else { throw systemError }
-            if count == 0 { return try isPEM(content) ? TextDecoder.utf8(of: content) : content }
+            if count == 0 { return try decoded(content) }
             content += piece[..<count]
         }
         throw TLSError("\(path) is too large for a file with keys")
+    }
+
+    private func decoded(_ content: [UInt8]) throws(TLSError) -> [UInt8] {
+        guard try isPEM(content) else { return content }
+        do { return try TextDecoder.utf8WithoutZeros(of: content) } catch {
+            throw TLSError("\(path) \(error)")
+        }
     }
 
     private var systemError: TLSError { TLSError("\(path): \(String(cString: strerror(errno)))") }

@@ -7,8 +7,13 @@ package struct PropertiesFile {
         package var number: Int
         package var key: String
         package var value: String
-        /// Whether the line is not UTF-8, and was read in Java's encoding instead.
-        package var isLatin1: Bool
+        /// If it is set, the key and the value are not what was meant.
+        package var encodingError: EncodingError?
+
+        /// The message for `encodingError`.
+        package var problem: String? {
+            encodingError.map { "\($0), or write other characters than ASCII as \\uXXXX" }
+        }
     }
 
     private typealias Scalars = ArraySlice<Unicode.Scalar>
@@ -21,17 +26,16 @@ package struct PropertiesFile {
     /// with a backslash, it continues on the next line. Java keeps blanks at the end of a value, and
     /// ZooKeeper does not.
     package init(lines physical: [[UInt8]], keepsBlanks: Bool = false) {
-        var (logical, start, isLatin1) = (Scalars(), 0, false)
+        var (logical, start, error) = (Scalars(), 0, EncodingError?.none)
         for (number, bytes) in zip(1..., physical + [[]]) {
-            let text = String(validating: bytes, as: UTF8.self)
-            let scalars = text.map { Array($0.unicodeScalars) } ?? bytes.map(Unicode.Scalar.init)
+            let scalars = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
             let content = scalars.drop(while: \.properties.isWhitespace)
             if logical.isEmpty {
                 if content.isEmpty || content.first == "#" || content.first == "!" { continue }
                 start = number
-                isLatin1 = false
+                error = nil
             }
-            isLatin1 = isLatin1 || text == nil
+            error = error ?? EncodingError(in: bytes)
             logical += content
             if content.reversed().prefix(while: { $0 == "\\" }).count % 2 == 1 {
                 logical.removeLast()
@@ -41,7 +45,7 @@ package struct PropertiesFile {
             lines.append(
                 Line(
                     number: start, key: keepsBlanks ? key : key.trimmed,
-                    value: keepsBlanks ? value : value.trimmed, isLatin1: isLatin1))
+                    value: keepsBlanks ? value : value.trimmed, encodingError: error))
         }
     }
 

@@ -1,9 +1,11 @@
-/// Reads text as editors and shells save it: with a byte-order mark, as UTF-16 or UTF-32, and with
-/// LF, CRLF or CR at the ends of lines. The results are UTF-8, as far as the text is valid.
+/// Reads text as editors and shells save it: as UTF-8, perhaps with a byte-order mark, or as UTF-16
+/// with such a mark. Lines end with LF, CRLF or CR.
+///
+/// Other bytes stay as they are. So a caller can ignore them in a comment, and report an
+/// `EncodingError` with its line anywhere else.
 ///
 /// Every file that people write passes through here. The values of znodes never do.
 package struct TextDecoder {
-    private var transcoder = Transcoder()
     private var line: [UInt8] = []
     private var followsReturn = false
 
@@ -14,9 +16,9 @@ package struct TextDecoder {
     /// The length of the line that has not ended yet.
     package var pendingBytes: Int { line.count }
 
-    /// The lines that end in the next piece of a text, without their ends.
+    /// The lines that end in the next piece of a text in UTF-8, without their ends.
     package mutating func lines(in piece: [UInt8], isLast: Bool) -> [[UInt8]] {
-        var rest = transcoder.utf8(of: piece, isLast: isLast)[...]
+        var rest = piece[...]
         var lines: [[UInt8]] = []
         while !rest.isEmpty {
             if exchange(&followsReturn, with: false), rest.first == 0x0A { rest.removeFirst() }
@@ -40,20 +42,41 @@ package struct TextDecoder {
 
     package static func lines(of content: [UInt8]) -> [[UInt8]] {
         var text = TextDecoder()
-        return text.lines(in: content, isLast: true)
+        return text.lines(in: utf8(of: content), isLast: true)
     }
 
-    /// A whole text. The ends of its lines stay as they are.
+    /// Whether a text begins with the byte-order mark of UTF-16, as PowerShell's files do.
+    package static func isUTF16(_ content: [UInt8]) -> Bool {
+        content.starts(with: [0xFF, 0xFE]) || content.starts(with: [0xFE, 0xFF])
+    }
+
+    /// A whole text, without its byte-order mark. The ends of its lines stay as they are.
     package static func utf8(of content: [UInt8]) -> [UInt8] {
-        var transcoder = Transcoder()
-        return transcoder.utf8(of: content, isLast: true)
+        if content.starts(with: mark) { return Array(content.dropFirst(mark.count)) }
+        guard isUTF16(content), content.count.isMultiple(of: 2) else { return content }
+        let high = content[0] == 0xFE ? 0 : 1
+        let units = stride(from: 2, to: content.count, by: 2).lazy.map {
+            UInt16(content[$0 + high]) << 8 | UInt16(content[$0 + 1 - high])
+        }
+        return String(validating: units, as: UTF16.self).map { Array($0.utf8) } ?? content
+    }
+
+    /// Like `utf8`, for a format whose parser skips what it does not know, such as PEM.
+    package static func utf8WithoutZeros(of content: [UInt8]) throws(EncodingError) -> [UInt8] {
+        let text = utf8(of: content)
+        if text.contains(0) { throw .zeroBytes }
+        return text
     }
 
     /// The content of a file that holds one value, such as a number or a token: the first line that
     /// is not blank, without the blanks around it.
-    package static func value(in content: [UInt8]) -> String {
-        let values = lines(of: content).lazy.map { String(decoding: $0, as: UTF8.self).trimmed }
-        return values.first { !$0.isEmpty } ?? ""
+    package static func value(in content: [UInt8]) throws(EncodingError) -> String {
+        for line in lines(of: content) {
+            if let error = EncodingError(in: line) { throw error }
+            let value = String(decoding: line, as: UTF8.self).trimmed
+            if !value.isEmpty { return value }
+        }
+        return ""
     }
 }
 

@@ -18,7 +18,7 @@ struct JavaPropertiesTests {
             }
             public static void main(String[] files) throws IOException {
                 for (String file : files) {
-                    try (InputStream in = new FileInputStream(file)) {
+                    try (Reader in = new InputStreamReader(new FileInputStream(file), "UTF-8")) {
                         new Properties() {
                             public Object put(Object key, Object value) {
                                 if (!units(key).equals("[]")) System.out.print(units(key) + units(value));
@@ -46,7 +46,7 @@ struct JavaPropertiesTests {
         }
         let files = texts.indices.map { "\(scratch.path)/\($0)" }
         for (text, file) in zip(texts, files) {
-            try Data(text.unicodeScalars.map { UInt8($0.value) }).write(to: URL(filePath: file))
+            try Data(text.utf8).write(to: URL(filePath: file))
         }
         let (java, output) = (Process(), Pipe())
         java.executableURL = URL(filePath: "/usr/bin/env")

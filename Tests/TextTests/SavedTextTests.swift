@@ -3,26 +3,42 @@ import Testing
 import Text
 
 @Suite struct `Text as people save it` {
-    static let encodings: [String.Encoding] = [
-        .utf8, .utf16LittleEndian, .utf16BigEndian, .utf32LittleEndian, .utf32BigEndian,
-    ]
+    private static let lines = ["a=Größe", "", "b=😀\u{85}\u{2028}\u{0A0D}", "c"]
 
-    @Test(arguments: encodings, ["\n", "\r\n", "\r"])
-    func `every form gives the same lines, in pieces of any size`(
-        encoding: String.Encoding, end: String
-    ) throws {
-        let lines = ["a=Größe", "", "b=😀\u{85}\u{2028}\u{0A0D}", "c"]
-        for (mark, last) in [("", ""), ("\u{FEFF}", end)] {
-            let text = mark + lines.joined(separator: end) + last
-            let bytes = Array(try #require(text.data(using: encoding)))
-            for size in 1...bytes.count {
-                var (reader, found) = (TextDecoder(), [[UInt8]]())
-                for start in stride(from: 0, to: bytes.count, by: size) {
-                    found += reader.lines(in: Array(bytes[start...].prefix(size)), isLast: false)
-                }
-                found += reader.lines(in: [], isLast: true)
-                #expect(found == lines.map { Array($0.utf8) })
+    @Test(
+        arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian],
+        ["\n", "\r\n", "\r"])
+    func `every form with a mark gives the same lines`(encoding: String.Encoding, end: String)
+        throws
+    {
+        let text = "\u{FEFF}" + Self.lines.joined(separator: end) + end
+        let bytes = Array(try #require(text.data(using: encoding)))
+        #expect(TextDecoder.lines(of: bytes) == Self.lines.map { Array($0.utf8) })
+        #expect(try TextDecoder.value(in: bytes) == "a=Größe")
+    }
+
+    @Test(arguments: ["", "\u{FEFF}"], ["\n", "\r\n", "\r"])
+    func `pieces of any size give the same lines`(mark: String, end: String) {
+        let bytes = Array((mark + Self.lines.joined(separator: end)).utf8)
+        for size in 1...bytes.count {
+            var (reader, found) = (TextDecoder(), [[UInt8]]())
+            for start in stride(from: 0, to: bytes.count, by: size) {
+                found += reader.lines(in: Array(bytes[start...].prefix(size)), isLast: false)
             }
+            found += reader.lines(in: [], isLast: true)
+            #expect(found == Self.lines.map { Array($0.utf8) })
+        }
+    }
+
+    @Test(
+        arguments: [
+            (String.Encoding.utf16LittleEndian, ""), (.utf16BigEndian, ""), (.utf32BigEndian, ""),
+            (.utf32LittleEndian, "\u{FEFF}"), (.utf32BigEndian, "\u{FEFF}"), (.isoLatin1, ""),
+        ])
+    func `no other encoding is guessed`(encoding: String.Encoding, mark: String) throws {
+        let bytes = Array(try #require((mark + "Größe\n").data(using: encoding)))
+        #expect(throws: encoding == .isoLatin1 ? EncodingError.invalid : .zeroBytes) {
+            try TextDecoder.value(in: bytes)
         }
     }
 

@@ -262,6 +262,7 @@ package struct TokensFileEntries: Equatable, Sendable {
     /// comment.
     private static func words(of line: ArraySlice<UInt8>) throws(Mistake) -> [[UInt8]] {
         let quote = UInt8(ascii: "\"")
+        if line.contains(0) { throw Mistake(description: "it \(EncodingError.zeroBytes)") }
         var words: [[UInt8]] = []
         var rest = line.drop { $0 <= 0x20 }
         while let first = rest.first, first != UInt8(ascii: "#") {
@@ -270,6 +271,7 @@ package struct TokensFileEntries: Equatable, Sendable {
             guard first != quote || word.endIndex < rest.endIndex else {
                 throw Mistake(description: "a closing quote is missing")
             }
+            if let error = EncodingError(in: word) { throw Mistake(description: "it \(error)") }
             words.append(Array(word))
             rest = rest[word.endIndex...].dropFirst().drop { $0 <= 0x20 }
         }

@@ -30,14 +30,16 @@ package final class TokenFile: Sendable {
 
     /// For a file that the caller has read once, with the result `first`.
     package convenience init(
-        _ path: String, first: String, decode: @escaping @Sendable ([UInt8]) -> String
+        _ path: String, first: String, decode: @escaping @Sendable ([UInt8]) throws -> String
     ) {
         let path = URL(fileURLWithPath: path).path
         self.init(path: path, first: first) {
             var status = stat()
             // A missing file may be in the middle of its replacement.
             guard stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else { return nil }
-            return FileManager.default.contents(atPath: path).map { decode(Array($0)) } ?? ""
+            // So may a file that cannot be decoded. The last token then stays.
+            return FileManager.default.contents(atPath: path).flatMap { try? decode(Array($0)) }
+                ?? ""
         }
     }
 
@@ -50,7 +52,9 @@ package final class TokenFile: Sendable {
             throw AviaryError(
                 .usage, "the token file \(path) cannot be read: \(error.localizedDescription)")
         }
-        self.init(path, first: Self.trimmedText(Array(content)), decode: Self.trimmedText)
+        self.init(path, first: try Self.token(in: Array(content), of: path)) {
+            try Self.token(in: $0, of: path)
+        }
     }
 
     /// While a file is being replaced, it can be missing or empty. The last token then stays.
@@ -70,7 +74,11 @@ package final class TokenFile: Sendable {
         lastRefused.exchange(token.hashValue, ordering: .relaxed) != token.hashValue
     }
 
-    private static func trimmedText(_ bytes: [UInt8]) -> String {
-        withoutBlanks(String(decoding: bytes, as: UTF8.self))
+    private static func token(in bytes: [UInt8], of path: String) throws(AviaryError) -> String {
+        let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
+        guard let text = String(bytes: bytes, encoding: isUTF16 ? .utf16 : .utf8),
+            !text.utf8.contains(0)
+        else { throw AviaryError(.usage, "the token file \(path) is not UTF-8; save it as UTF-8") }
+        return withoutBlanks(text)
     }
 }

@@ -149,7 +149,7 @@ extension ConnectionSettings {
 
     private func tokenFile(_ secret: String?) -> TokenFile? {
         guard let token, let secret, token.hasPrefix("@"), token != "@-" else { return nil }
-        return TokenFile(String(token.dropFirst()), first: secret) { TextDecoder.value(in: $0) }
+        return TokenFile(String(token.dropFirst()), first: secret, decode: TextDecoder.value)
     }
 
     private func headers(_ secret: String?) throws(AviaryError) -> [String: String] {

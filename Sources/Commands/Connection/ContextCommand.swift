@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Text
 
 struct ContextCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -111,7 +112,8 @@ struct ContextCommand: AsyncParsableCommand {
             {
                 do {
                     let both = try [earlier, own].flatMap {
-                        PEM.certificates(in: try readInput("@" + $0))
+                        PEM.certificates(
+                            in: try readInput("@" + $0, as: TextDecoder.utf8WithoutZeros))
                     }
                     variables["NODE_EXTRA_CA_CERTS"] = try Contexts.save(
                         authorities: both.flatMap(PEM.text))

@@ -76,10 +76,9 @@ extension Contexts {
         guard let path = folder.map({ $0 + "/contexts.json" }), access(path, F_OK) == 0 else {
             return Contexts()
         }
-        let lines = TextDecoder.lines(of: try readInput("@" + path))
+        let text = try readText(path)
         do {
-            return try JSONDecoder().decode(
-                Contexts.self, from: Data(lines.joined(separator: [0x0A])))
+            return try JSONDecoder().decode(Contexts.self, from: Data(text.utf8))
         } catch {
             throw AviaryError(
                 .usage, "\(path) is not valid JSON with contexts; correct or remove it")

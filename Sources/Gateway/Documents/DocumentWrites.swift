@@ -66,7 +66,8 @@ struct DocumentWrites: Sendable {
         } catch {
             throw error.isLimit
                 ? Problem(.documentTooLarge)
-                : Problem(.badRequest, "The body is not a JSON document: \(error).")
+                : Problem(encodingOf: body)
+                    ?? Problem(.badRequest, "The body is not a JSON document: \(error).")
         }
     }
 }

@@ -77,8 +77,9 @@ struct TreeBody {
         }
         var body = TreeBody(top, maxBytes: maxBytes, share: share)
         body.extraBytes = extraBytes
+        let converted = TextDecoder.isUTF16(magic) ? try body.utf8(ofUTF16: file) : nil
         do throws(Problem) {
-            try body.read(file)
+            if let converted { try body.read(converted) } else { try body.read(file) }
         } catch {
             var problem = error
             problem.detail += " The error is in line \(body.completeLines + 1) of the body."
@@ -127,13 +128,36 @@ struct TreeBody {
         tree.createAncestors(of: top)
     }
 
+    /// Such a body is converted as a whole, which needs up to four times its size.
+    private func utf8(ofUTF16 file: any DiskFile) throws(Problem) -> [UInt8] {
+        let size = try Self.mappingStorageErrors { () throws(StorageError) in try file.size() }
+        guard size <= maxBytes / 4 else {
+            throw Problem(.tooLarge, "The body is too large for UTF-16; save it as UTF-8.")
+        }
+        try share?.reserveImport(treeBytes: 2 * size)
+        return TextDecoder.utf8(
+            of: try Self.mappingStorageErrors { () throws(StorageError) in
+                try file.read(size, at: 0)
+            })
+    }
+
+    private mutating func read(_ text: [UInt8]) throws(Problem) {
+        try readPieces { Array(text.dropFirst($0).prefix(Self.pieceBytes)) }
+    }
+
     private mutating func read(_ file: any DiskFile) throws(Problem) {
+        try readPieces { offset throws(Problem) in
+            try Self.mappingStorageErrors { () throws(StorageError) in
+                try file.read(Self.pieceBytes, at: offset)
+            }
+        }
+    }
+
+    private mutating func readPieces(_ pieceAt: (Int) throws(Problem) -> [UInt8]) throws(Problem) {
         var text = TextDecoder()
         var offset = 0
         while true {
-            let piece = try Self.mappingStorageErrors { () throws(StorageError) in
-                try file.read(Self.pieceBytes, at: offset)
-            }
+            let piece = try pieceAt(offset)
             offset += piece.count
             for line in text.lines(in: piece, isLast: piece.isEmpty) {
                 try parseLine(line)

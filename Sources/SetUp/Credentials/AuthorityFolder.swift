@@ -44,6 +44,10 @@ package struct AuthorityFolder {
             throw TLSError(
                 "\(directory) needs both ca.pem and ca.key: name the folder where you keep them")
         }
+        for (name, content) in [("ca.pem", certificate), ("ca.key", key)]
+        where TextDecoder.utf8(of: content).contains(0) {
+            throw TLSError("\(path(name)) \(EncodingError.zeroBytes)")
+        }
         let pair = CertificateAuthority.Pair(
             certificate: PEM.publicPart(of: certificate),
             key: Array(TextDecoder.lines(of: key).joined(separator: [0x0A])) + [0x0A])

@@ -8,7 +8,7 @@ import Text
 /// Reads the files with keys, passwords and tokens that the settings name.
 package enum SecretFiles {
     package static func file(_ store: Configuration.Store) throws -> KeyFile? {
-        let stored = try store.passwordPath.map { firstLine(try content(of: $0)) }
+        let stored = try store.passwordPath.map(password(in:))
         return store.path.map { KeyFile($0, password: stored ?? store.password) }
     }
 
@@ -19,8 +19,11 @@ package enum SecretFiles {
         return content
     }
 
-    package static func firstLine(_ content: [UInt8]) -> String {
-        String(decoding: TextDecoder.lines(of: content).first ?? [], as: UTF8.self)
+    /// The first line of a file, with its blanks.
+    package static func password(in path: String) throws -> String {
+        let line = TextDecoder.lines(of: try content(of: path)).first ?? []
+        if let error = EncodingError(in: line) { throw SetUpError("\(path) \(error)") }
+        return String(decoding: line, as: UTF8.self)
     }
 
     /// The administrator's token: `http.token`, or else the first line of `dataDir/admin-token`.

@@ -23,8 +23,7 @@ package func textLines(of path: String) throws(ConfigurationError) -> [[UInt8]] 
     let lines = TextDecoder.lines(of: content)
     if let index = lines.firstIndex(where: { $0.contains(0) }) {
         throw ConfigurationError(
-            origin: "\(path):\(index + 1)",
-            problem: "has zero bytes: it is no text, or a part of it is UTF-16; save it as UTF-8")
+            origin: "\(path):\(index + 1)", problem: EncodingError.zeroBytes.description)
     }
     return lines
 }

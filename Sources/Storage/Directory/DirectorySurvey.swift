@@ -46,7 +46,11 @@ package struct DirectorySurvey: Sendable {
     {
         let path = directory + "/" + FileNames.myID
         guard let bytes = try disk.content(of: path) else { return nil }
-        guard let id = PeerID(TextDecoder.value(in: bytes)), id >= 0 else {
+        let text: String
+        do { text = try TextDecoder.value(in: bytes) } catch {
+            throw .damagedFile(path: path, problem: "it \(error)")
+        }
+        guard let id = PeerID(text), id >= 0 else {
             throw .damagedFile(path: path, problem: "the first line must be the server's number")
         }
         return id

@@ -34,7 +34,7 @@ enum IssuerClient {
             }
             return try await get(
                 address, trusting: KeyFile(accountFolder + "/ca.crt"),
-                token: TextDecoder.value(in: token))
+                token: try TextDecoder.value(in: token))
         }
     }
 

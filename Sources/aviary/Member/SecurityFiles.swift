@@ -121,7 +121,7 @@ final class SecurityFiles: Sendable {
     {
         guard let certificate = http.certificate else { return nil }
         let password =
-            try http.passwordPath.map { SecretFiles.firstLine(try SecretFiles.content(of: $0)) }
+            try http.passwordPath.map(SecretFiles.password(in:))
             ?? http.password
         let settings = TLSContext.Settings(
             certificate: KeyFile(certificate, password: password),

@@ -46,7 +46,6 @@ def test_a_context_has_a_mode(cli, top):
         ("a_yaml", "codes:\n  404: gone\n", "changes 404"),
         ("a_env", "http_proxy=x\n", "exec --keep-case"),
         ("a_properties", "a=1\n#---\nb=2\n", "line 2: Spring"),
-        ("a_properties", "a=\xd6\xd0\n", "ISO 8859-1"),
     ],
 )
 def test_a_warning(cli, top, name, text, warning):

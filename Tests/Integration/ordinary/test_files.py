@@ -4,7 +4,7 @@ import hashlib
 
 import pytest
 
-FORMS = [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r")]
+FORMS = [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")]
 LINE = "server.1=127.0.0.1:{seat.quorum}:{seat.election}"
 JAAS = "java.security.auth.login.config={folder}/jaas"
 
@@ -53,6 +53,24 @@ def test_bodies_are_converted_and_values_are_not(running, encoding, end):
     assert http.get(f"/v1/znodes{top}").json["text"] == "ü"
     http.put(f"/v1/znodes{top}", lines).expect(200)
     assert http.get(f"/v1/znodes{top}?raw").body == lines
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-be", "utf-16-le", "utf-32", "cp1252"])
+def test_another_encoding_is_named(running, tmp_path, encoding):
+    line = '{"path":"/","text":"Größe"}\n'.encode(encoding)
+    (file := tmp_path / "saved.properties").write_bytes(line)
+    for method, target in [("PUT", "tree/o"), ("PUT", "documents/o"), ("POST", "transactions")]:
+        refusal = running.http.request(method, f"/v1/{target}", line).problem(400, "bad-request")
+        assert "save it as UTF-8" in refusal.json["detail"]
+    for words in [
+        ("get", "/", "--token", f"@{file}"),
+        ("apply", "/o", file, "-y"),
+        ("apply", "/o", file, "--format", "json", "-y"),
+        ("config", "check", file),
+    ]:
+        ended = running.command(*words)
+        assert ended.returncode != 0 and "save it as UTF-8" in ended.stderr, words
+    running.http.get("/v1/znodes/o").expect(404)
 
 
 @pytest.mark.parametrize(

@@ -13,10 +13,18 @@ export function tokenIn(text) {
   return token
 }
 
+/** @param {Uint8Array} bytes In UTF-8, or in UTF-16 with a byte-order mark, as PowerShell writes it. */
+function textOf(bytes) {
+  const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2).join()]
+  const text = new TextDecoder(encoding).decode(bytes)
+  if (text.includes('\0') || text.includes('\uFFFD')) throw new Error('it is not UTF-8; save it as UTF-8')
+  return text
+}
+
 /** @param {string} file @param {string | null} last Stays in use while the file is being replaced. */
 export async function readToken(file, last) {
   try {
-    const token = tokenIn(await (await loadFiles()).promises.readFile(file, 'utf8'))
+    const token = tokenIn(textOf(await (await loadFiles()).promises.readFile(file)))
     if (!token) throw new Error('it is empty')
     return token
   } catch (error) {

@@ -89,7 +89,11 @@ class Token:
 def _read(file: Path) -> str:
     saved = file.read_bytes()
     is_wide = saved.startswith((b"\xff\xfe", b"\xfe\xff"))
-    return _checked(saved.decode("utf-16" if is_wide else "utf-8", errors="replace"))
+    text = saved.decode("utf-16" if is_wide else "utf-8", errors="replace")
+    if "\0" in text or "\ufffd" in text:
+        detail = f"The token file {file} is not UTF-8; save it as UTF-8."
+        raise AviaryError("unauthenticated", detail)
+    return _checked(text)
 
 
 def _checked(text: str) -> str:

@@ -146,7 +146,8 @@ struct AccessCommand: AsyncParsableCommand {
                 || given.allSatisfy(members.contains)
             var authorities: [[UInt8]] = []
             if let file = used.cacert {
-                authorities = PEM.certificates(in: try readInput("@" + file))
+                authorities = PEM.certificates(
+                    in: try readInput("@" + file, as: TextDecoder.utf8WithoutZeros))
                 guard 1...8_192 ~= authorities.joined().count else {
                     throw AviaryError(
                         .usage,

@@ -22,8 +22,8 @@ enum PastableCode: String, CaseIterable {
     /// Reads the code in an argument, in `@FILE`, or for `-` in the standard input.
     func read(_ argument: String) throws(AviaryError) -> [[UInt8]] {
         guard argument == "-", isatty(STDIN_FILENO) == 1 else {
-            return try fields(
-                in: String(decoding: TextDecoder.utf8(of: try readInput(argument)), as: UTF8.self))
+            let text = try readInput(argument, as: TextDecoder.utf8WithoutZeros)
+            return try fields(in: String(decoding: text, as: UTF8.self))
         }
         printNotice("paste the code, and press Enter")
         return try fields(in: readLine() ?? "")

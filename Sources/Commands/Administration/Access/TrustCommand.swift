@@ -84,7 +84,8 @@ struct TrustCommand: AdministrativeCommand {
     }
 
     private static func authorities(in file: String) throws(AviaryError) -> String {
-        let certificates = PEM.publicPart(of: try readInput("@" + file))
+        let certificates = PEM.publicPart(
+            of: try readInput("@" + file, as: TextDecoder.utf8WithoutZeros))
         if certificates.isEmpty {
             throw AviaryError(.usage, "\(file) has no certificate in the format PEM")
         }
@@ -92,7 +93,7 @@ struct TrustCommand: AdministrativeCommand {
     }
 
     private static func keys(in file: String) throws(AviaryError) -> JSONValue {
-        let text = TextDecoder.utf8(of: try readInput("@" + file))
+        let text = try readInput("@" + file, as: TextDecoder.utf8WithoutZeros)
         let set: JSONValue
         do { set = try JSONParser.parse(text) } catch {
             throw AviaryError(.usage, "\(file) is no key set in JSON (JWKS): \(error)")

@@ -160,8 +160,6 @@ func readText(_ name: String) throws(AviaryError) -> String {
     let content = TextDecoder.utf8(of: try readInput(name == "-" ? name : "@" + name))
     var text = Array(TextDecoder.lines(of: content).joined(separator: [0x0A]))
     if content.last == 0x0A || content.last == 0x0D { text.append(0x0A) }
-    guard !text.contains(0), let valid = String(validating: text, as: UTF8.self) else {
-        throw AviaryError(.usage, "\(name) is not text in UTF-8 or UTF-16; save it as UTF-8")
-    }
-    return valid
+    if let error = EncodingError(in: text) { throw AviaryError(.usage, "\(name) \(error)") }
+    return String(decoding: text, as: UTF8.self)
 }

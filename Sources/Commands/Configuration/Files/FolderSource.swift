@@ -60,8 +60,7 @@ struct FolderSource {
 
     /// Text is stored as UTF-8 with LF, and a single line without its end. Other files stay as they are.
     private static func value(ofFile content: [UInt8]) -> [UInt8] {
-        let isUTF16 = content.starts(with: [0xFF, 0xFE]) || content.starts(with: [0xFE, 0xFF])
-        let text = isUTF16 ? TextDecoder.utf8(of: content) : content
+        let text = TextDecoder.utf8(of: content)
         guard text.allSatisfy({ $0 >= 0x20 || "\t\n\r".utf8.contains($0) }),
             String(validating: text, as: UTF8.self) != nil
         else { return content }

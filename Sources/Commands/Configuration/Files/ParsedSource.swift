@@ -54,9 +54,14 @@ struct ParsedSource {
             [:], [], DocumentBudget()
         )
         let lines = TextDecoder.lines(of: content)
-        if lines.contains(where: { $0.contains(0) }) { throw AviaryError(.usage, "it is not text") }
+        if lines.contains(where: { $0.contains(0) }) {
+            throw AviaryError(.usage, "it \(EncodingError.zeroBytes)")
+        }
         let file = PropertiesFile(lines: lines, keepsBlanks: true)
         for line in file.lines {
+            if let problem = line.problem {
+                throw AviaryError(.usage, "line \(line.number) \(problem)")
+            }
             try budget.count(bytes: line.key.utf8.count + line.value.utf8.count, level: 1)
             if values.updateValue(Document(Array(line.value.utf8)), forKey: Array(line.key.utf8))
                 != nil
@@ -80,12 +85,6 @@ struct ParsedSource {
             remarks.append(
                 "line \(place + 1): Spring begins another profile here, but all keys become one document"
             )
-        }
-        if case let numbers = file.lines.filter(\.isLatin1).map({ "\($0.number)" }),
-            !numbers.isEmpty
-        {
-            remarks.append(
-                "line \(shortList(numbers)): this is not UTF-8, so it is read as ISO 8859-1")
         }
     }
 

@@ -232,10 +232,12 @@ scenario('a token file is read again', async () => {
   delete process.env.AVIARY_TOKEN
   intercept((_, { headers }) => new Response(headers.get('Authorization'), { headers: { 'Aviary-Node': '1' } }))
   await rejects(clients[0].get('/'), { code: 'unauthenticated' })
-  for (const [content, sent] of [['one\n', 'one'], ['', 'one'], ['two', 'two']]) {
+  for (const [content, sent] of [['one\n', 'one'], ['', 'one'], ['two', 'two'], [Buffer.from('\uFEFFthree\r\n', 'utf16le'), 'three']]) {
     writeFileSync('token', content)
     for (const client of clients) equal((await client.request('/')).text, `Bearer ${sent}`)
   }
+  writeFileSync('token', Buffer.from('four', 'utf16le'))
+  await rejects(new Aviary({ tokenFile: 'token' }).get('/'), /save it as UTF-8/)
 })
 
 scenario('a configuration keeps the last good value', async (a, path, troubles) => {

@@ -105,6 +105,12 @@ def test_a_refused_token_and_its_replacement(make_ensemble, tmp_path):
         pytest.raises(AviaryError, client.set, "/app/n", "x" * 20_000_000).match("too-large")
 
 
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-32", "cp1252"])
+def test_a_token_file_in_another_encoding_is_named(tmp_path, encoding):
+    (token := tmp_path / "token").write_text("tökén\n", encoding=encoding)
+    pytest.raises(AviaryError, Aviary, token_file=token).match("save it as UTF-8")
+
+
 def test_a_start_without_a_quorum_or_a_cache(make_ensemble):
     ensemble = make_ensemble().wait_sessions()
     with Aviary(f"127.0.0.1:{ensemble[1].seat.http}") as client:
