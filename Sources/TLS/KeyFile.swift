@@ -29,28 +29,19 @@ package struct KeyFile: Equatable, Sendable {
 
     func read() throws(TLSError) -> [UInt8] {
         if let content { return content }
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { throw systemError }
-        defer { close(descriptor) }
-        var content: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 8_192)
-        while content.count <= KeyFile.maxBytes {
-            let count = Glibc.read(descriptor, &piece, piece.count)
-            guard count >= 0 else { throw systemError }
-            if count == 0 { return try decoded(content) }
-            content += piece[..<count]
+        let saved: [UInt8]
+        do { saved = try SavedFile.content(of: path, maxBytes: Self.maxBytes, waits: false) } catch
+        {
+            guard case .system(let code) = error else {
+                throw TLSError("\(path) is too large for a file with keys")
+            }
+            throw TLSError("\(path): \(String(cString: strerror(code)))")
         }
-        throw TLSError("\(path) is too large for a file with keys")
-    }
-
-    private func decoded(_ content: [UInt8]) throws(TLSError) -> [UInt8] {
-        guard try isPEM(content) else { return content }
-        do { return try TextDecoder.utf8WithoutZeros(of: content) } catch {
+        guard try isPEM(saved) else { return saved }
+        do { return try TextDecoder.utf8WithoutZeros(of: saved) } catch {
             throw TLSError("\(path) \(error)")
         }
     }
-
-    private var systemError: TLSError { TLSError("\(path): \(String(cString: strerror(errno)))") }
 
     /// Whether the content of this file is PEM. Otherwise it is PKCS #12.
     ///

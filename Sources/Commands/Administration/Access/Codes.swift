@@ -1,6 +1,7 @@
 package import AviaryKit
 import Foundation
 import JSON
+import JWT
 import Jute
 import Text
 
@@ -14,9 +15,7 @@ enum PastableCode: String, CaseIterable {
     /// Each field has less than 64 KiB.
     func text(_ fields: [[UInt8]]) -> String {
         let body = fields.flatMap { [UInt8($0.count >> 8 & 0xFF), UInt8($0.count & 0xFF)] + $0 }
-        let digits = Base64.encode(body + Digest.sha256(body).bytes.prefix(3))
-        return rawValue
-            + digits.replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+        return rawValue + Base64URL.encode(body + Digest.sha256(body).bytes.prefix(3))
     }
 
     /// Reads the code in an argument, in `@FILE`, or for `-` in the standard input.
@@ -41,10 +40,7 @@ enum PastableCode: String, CaseIterable {
         let word = text[start.upperBound...].prefix {
             $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0))
         }
-        let digits =
-            word.replacing("-", with: "+").replacing("_", with: "/")
-            + String(repeating: "=", count: (4 - word.count % 4) % 4)
-        guard let bytes = Base64.decode(digits.utf8),
+        guard let bytes = Base64URL.decode(word.utf8),
             bytes.suffix(3) == Digest.sha256(bytes.dropLast(3)).bytes.prefix(3)
         else { throw Self.damaged }
         var (rest, fields) = (bytes.dropLast(3), [[UInt8]]())
