@@ -1,5 +1,6 @@
 // Calls of the system that are variadic, or need macros or casts. Swift makes them badly or not at all.
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -7,6 +8,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -41,4 +43,9 @@ static inline bool aviary_notify_ready(void) {
     bool isSent = sendto(descriptor, "READY=1", 7, 0, (struct sockaddr *)&address, size) == 7;
     close(descriptor);
     return isSent;
+}
+
+/// Creates a pipe whose ends are closed by `exec`. Swift's Glibc module lacks `pipe2`.
+static inline int aviary_pipe(int ends[2]) {
+    return (int)syscall(SYS_pipe2, ends, O_CLOEXEC);
 }

@@ -110,9 +110,8 @@ final class ChildProcess: Sendable {
     }
 
     private static func makePipe() throws(AviaryError) -> (reading: Int32, writing: Int32) {
-        var ends: [Int32] = [-1, -1]
-        guard pipe(&ends) == 0 else { throw AviaryError(.other, "pipe: \(systemError)") }
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        return (ends[0], ends[1])
+        do { return try Commands.makePipe() } catch {
+            throw AviaryError(.other, "pipe: \(String(cString: strerror(error.code.rawValue)))")
+        }
     }
 }

@@ -1,17 +1,31 @@
-import Foundation
+import CProcess
+package import Foundation
 
 /// How to start a process.
 ///
 /// Foundation's `Process` is not used, because it always makes a new process group. A command in
 /// such a group cannot read from the terminal, and Ctrl-Z does not stop it. Also, its strings
 /// cannot hold bytes that are not UTF-8.
-struct SpawnOptions {
+package struct SpawnOptions {
     var arguments: [[UInt8]]
     var environment = cStrings(environ)
-    var hasOwnGroup = false
-    var blockedSignals: [Int32] = []
+    var hasOwnGroup: Bool
+    var blockedSignals: [Int32]
     /// The descriptor that becomes the standard input; nil for that of this process.
     var input: Int32?
+    /// The descriptor that becomes the standard output and error; nil for those of this process.
+    var output: Int32?
+
+    package init(
+        arguments: [[UInt8]], hasOwnGroup: Bool = false, blockedSignals: [Int32] = [],
+        input: Int32? = nil, output: Int32? = nil
+    ) {
+        self.arguments = arguments
+        self.hasOwnGroup = hasOwnGroup
+        self.blockedSignals = blockedSignals
+        self.input = input
+        self.output = output
+    }
 
     mutating func add(_ variables: [String: String]) {
         environment.removeAll {
@@ -23,7 +37,7 @@ struct SpawnOptions {
     /// Starts a program, which is searched in `PATH`.
     ///
     /// - Returns: The new process, or the number of an error.
-    func start(_ program: [UInt8]) -> Result<pid_t, POSIXError> {
+    package func start(_ program: [UInt8]) -> Result<Int32, POSIXError> {
         var (attributes, actions) = (posix_spawnattr_t(), posix_spawn_file_actions_t())
         posix_spawnattr_init(&attributes)
         posix_spawn_file_actions_init(&actions)
@@ -43,6 +57,10 @@ struct SpawnOptions {
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | group))
         if let input { posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
+        if let output {
+            posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO)
+            posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO)
+        }
         var pid: pid_t = 0
         let code = posix_spawnp(&pid, Self.cString(program), &actions, &attributes, argv, variables)
         return code == 0
@@ -64,6 +82,15 @@ struct SpawnOptions {
     private static func allocateCStrings(_ texts: [[UInt8]]) -> [UnsafeMutablePointer<CChar>?] {
         texts.map { strdup(cString($0)) } + [nil]
     }
+}
+
+/// A pipe that no program inherits, even if another thread starts one at this moment.
+package func makePipe() throws(POSIXError) -> (reading: Int32, writing: Int32) {
+    var ends: [Int32] = [-1, -1]
+    guard aviary_pipe(&ends) == 0 else {
+        throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EMFILE)
+    }
+    return (ends[0], ends[1])
 }
 
 /// How a process has ended, as `waitpid` reports it.

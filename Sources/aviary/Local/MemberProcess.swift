@@ -1,3 +1,4 @@
+import Commands
 import Dispatch
 import Foundation
 import Synchronization
@@ -19,7 +20,7 @@ enum MemberExit: Equatable, Sendable, CustomStringConvertible {
 
 /// One member as a child process.
 ///
-/// Foundation's `Process` starts each child in a new process group. So Ctrl-C in a terminal reaches
+/// Each child has its own process group. So Ctrl-C in a terminal reaches
 /// only this program, which then stops the members. Do not use swift-subprocess instead: it stops
 /// reading when a child has ended, and so loses the last lines of the child.
 struct MemberProcess {
@@ -39,90 +40,82 @@ struct MemberProcess {
     func run(
         onLine: @escaping @Sendable (String) -> Void
     ) async throws(LocalEnsembleError) -> MemberExit {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: executable)
-        process.arguments = arguments
-        process.standardInput = Self.input.fileHandleForReading
-        let finished = DispatchGroup()
-        finished.enter()
-        process.terminationHandler = { _ in finished.leave() }
-        let output: FileHandle
-        do {
-            output = try Self.start(process)
-        } catch {
-            throw .init("\(executable) cannot be started: \(error.localizedDescription)")
+        let child: Child
+        do { child = try start() } catch {
+            let reason = String(cString: strerror(error.code.rawValue))
+            throw .init("\(executable) cannot be started: \(reason)")
         }
-        onStart(process.processIdentifier)
-        Self.read(output, in: finished, onLine)
-        await withTaskCancellationHandler {
+        onStart(child.pid)
+        return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                finished.notify(queue: .global()) { continuation.resume() }
+                // Reading blocks until the member has ended.
+                Thread.detachNewThread {
+                    child.readLines(onLine)
+                    continuation.resume(returning: child.wait())
+                }
             }
         } onCancel: {
-            stop(process)
-        }
-        return process.terminationReason == .exit
-            ? .exited(process.terminationStatus) : .killed(signal: process.terminationStatus)
-    }
-
-    /// Starts a process. A lock ensures that only one process starts at a time. Otherwise child B
-    /// could inherit two descriptors of child A: its output pipe, and the descriptor that
-    /// Foundation uses to detect the end of A. Both would then stay open until B ends.
-    ///
-    /// - Returns: The output of the process.
-    private static func start(_ process: Process) throws -> FileHandle {
-        try starting.withLock { _ in
-            let output = Pipe()
-            process.standardOutput = output
-            process.standardError = output
-            try withSignalsUnblocked { try process.run() }
-            return output.fileHandleForReading
+            child.send(SIGTERM)
+            DispatchQueue.global().asyncAfter(deadline: .now() + timeout / .seconds(1)) {
+                child.send(SIGKILL)
+            }
         }
     }
 
-    private static let starting = Mutex(())
+    private func start() throws(POSIXError) -> Child {
+        // If this signal is ignored, the exit status of a child is lost.
+        signal(SIGCHLD, SIG_DFL)
+        let input = try Self.input.get()
+        let pipe = try makePipe()
+        defer { close(pipe.writing) }
+        let output = FileHandle(fileDescriptor: pipe.reading, closeOnDealloc: true)
+        let words = ([executable] + arguments).map { Array($0.utf8) }
+        let spawn = SpawnOptions(
+            arguments: words, hasOwnGroup: true, input: input.reading, output: pipe.writing)
+        return Child(pid: try spawn.start(words[0]).get(), output: output)
+    }
 
     /// The standard input of all members. Only this program has the other end of the pipe, and it
     /// writes nothing to the pipe. When this program ends, even if it is killed, the input ends
     /// too, and then the members stop.
-    private static let input = Pipe()
+    private static let input: Result<(reading: Int32, writing: Int32), POSIXError> = Result(
+        catching: makePipe)
+}
 
-    /// Unblocks all signals on this thread while `body` runs. A child inherits the signal mask of
-    /// the thread that starts it, and Dispatch's threads block nearly every signal. With their
-    /// mask, the child would never receive SIGTERM.
-    private static func withSignalsUnblocked(_ body: () throws -> Void) rethrows {
-        var none = sigset_t()
-        var before = sigset_t()
-        sigemptyset(&none)
-        pthread_sigmask(SIG_SETMASK, &none, &before)
-        defer { pthread_sigmask(SIG_SETMASK, &before, nil) }
-        try body()
+private final class Child: Sendable {
+    let pid: pid_t
+    private let output: FileHandle
+    /// After the end, another process can get the same id.
+    private let hasEnded: Mutex<Bool> = Mutex(false)
+
+    init(pid: pid_t, output: FileHandle) {
+        self.pid = pid
+        self.output = output
     }
 
-    private func stop(_ process: Process) {
-        process.terminate()
-        DispatchQueue.global().asyncAfter(deadline: .now() + timeout / .seconds(1)) {
-            if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-        }
+    func send(_ signal: Int32) {
+        hasEnded.withLock { if !$0 { kill(pid, signal) } }
     }
 
-    /// Reads the output on a new thread, because reading blocks until the member has ended.
-    private static func read(
-        _ handle: FileHandle, in finished: DispatchGroup,
-        _ onLine: @escaping @Sendable (String) -> Void
-    ) {
-        finished.enter()
-        Thread.detachNewThread {
-            var rest: [UInt8] = []
-            while case let data = handle.availableData, !data.isEmpty {
-                rest += data
-                while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                    onLine(String(decoding: rest[..<end], as: UTF8.self))
-                    rest.removeFirst(end + 1)
-                }
+    func readLines(_ onLine: (String) -> Void) {
+        var rest: [UInt8] = []
+        while case let data = output.availableData, !data.isEmpty {
+            rest += data
+            while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
+                onLine(String(decoding: rest[..<end], as: UTF8.self))
+                rest.removeFirst(end + 1)
             }
-            if !rest.isEmpty { onLine(String(decoding: rest, as: UTF8.self)) }
-            finished.leave()
         }
+        if !rest.isEmpty { onLine(String(decoding: rest, as: UTF8.self)) }
+        output.closeFile()
+    }
+
+    func wait() -> MemberExit {
+        var details = siginfo_t()
+        while waitid(P_PID, id_t(pid), &details, WEXITED | WNOWAIT) < 0, errno == EINTR {}
+        hasEnded.withLock { $0 = true }
+        var status: Int32 = 0
+        waitpid(pid, &status, 0)
+        return status & 0x7F == 0 ? .exited(status >> 8 & 0xFF) : .killed(signal: status & 0x7F)
     }
 }
