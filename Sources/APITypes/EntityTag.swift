@@ -92,6 +92,17 @@ package struct EntityTag: Hashable, Sendable {
         return Zxid(parsing: String(decoding: parts[0], as: UTF8.self))
     }
 
+    /// The last transaction that this tag shows; nil if the tag does not tell, like a document's.
+    package var newestZxid: Zxid? {
+        if self == .missing { return .zero }
+        let isOfChildren =
+            opaque.first == UInt8(ascii: "c") && opaque.dropFirst(17).first == UInt8(ascii: ".")
+        let plain = EntityTag(opaque: isOfChildren ? Array(opaque.dropFirst()) : opaque)
+        guard let first = plain.mzxid else { return nil }
+        let second = String(decoding: plain.opaque.dropFirst(17).prefix(16), as: UTF8.self)
+        return max(first, Zxid(parsing: second) ?? first)
+    }
+
     /// Whether this is the tag of a znode's plain bytes.
     fileprivate var isRawForm: Bool { opaque.count == 16 && mzxid != nil }
 

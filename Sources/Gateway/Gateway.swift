@@ -75,6 +75,7 @@ package final class Gateway: HTTPHandler {
     package func start() {
         tasks.start(pause: SharedTimer.period, of: self) {
             $0.handlers.cluster.watch.checkForClusterChange()
+            $0.freshness.endWaitsIfCutOff()
             $0.context.access.checkExpiryAndRights()
             $0.context.issuedTokens.checkExpiryAndKeys()
         }

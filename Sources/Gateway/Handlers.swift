@@ -74,12 +74,13 @@ struct Handlers: Sendable {
         multiReads = MultiReads(node: node, freshness: freshness)
         outcomes = OutcomesResource(node: node, members: members)
         quotas = QuotasResource(node: node, freshness: freshness, runner: runner)
-        sessions = SessionsResource(node: node, context: context, runner: runner)
+        sessions = SessionsResource(
+            node: node, context: context, freshness: freshness, runner: runner)
         locks = LocksResource(
             node: node, freshness: freshness, budget: admission.budget,
             withdrawals: LockEntryCleanup(node, timeout: options.requestTimeout))
         events = EventsResource(
-            node: node, freshness: freshness, past: past,
+            node: node, past: past,
             source: EventSource(context: context, members: members, authenticator: authenticator))
         history = HistoryResource(node: node, freshness: freshness, past: past)
         trees = TreesResource(
@@ -87,7 +88,7 @@ struct Handlers: Sendable {
             options: options,
             disk: disk, logger: logger)
         cluster = ClusterResource(
-            node: node, freshness: freshness, watch: watch, members: members, metrics: counts,
+            node: node, watch: watch, members: members, metrics: counts,
             authenticator: authenticator)
         memberChanges = MembersResource(
             node: node, freshness: freshness, watch: watch, monitor: members,

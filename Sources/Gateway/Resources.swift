@@ -100,11 +100,13 @@ extension Resource {
 
         Resource(
             "/v1/sessions", metric: "sessions",
-            .get({ $0.sessions.listSessions }, parameters: [], traits: .administrative),
+            .get(
+                { $0.sessions.listSessions }, parameters: ["consistency", "maxStale"],
+                traits: .administrative),
             .post({ $0.sessions.openSession }, parameters: [], traits: [.json, .unconditional])),
         Resource(
             "/v1/sessions/{id}", metric: "session",
-            .get({ $0.sessions.readSession }),
+            .get({ $0.sessions.readSession }, parameters: ["consistency", "maxStale"]),
             .delete({ $0.sessions.closeSession }, parameters: [], traits: .unconditional)),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
@@ -128,7 +130,9 @@ extension Resource {
             "/v1/history", metric: "history",
             .get(
                 { $0.history.readHistory },
-                parameters: ["path", "scope", "since", "limit", "cursor"],
+                parameters: [
+                    "path", "scope", "since", "limit", "cursor", "consistency", "maxStale",
+                ],
                 traits: [.administrative, .forOwners, .unconditional])),
         Resource(
             "/v1/undo", metric: "undo",

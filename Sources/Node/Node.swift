@@ -169,6 +169,8 @@ package final class Node: NodeInterface {
     /// nothing.
     package var roleSummary: RoleSummary { statusPublisher.roleSummary }
 
+    package var leaderlessFor: Duration? { statusPublisher.leaderlessFor(now: shared.now) }
+
     /// Digests of the served state at some zxids, including the present one. Other members must
     /// have the same digest at the same zxid.
     package var digests: [Zxid: UInt64] {

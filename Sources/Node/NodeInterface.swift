@@ -27,6 +27,8 @@ package protocol NodeInterface: AnyObject, Sendable {
     /// The sessions of requests that are in progress.
     var sessionUses: SessionRenewer { get }
     var roleSummary: RoleSummary { get }
+    /// How long this node has been without a leader that has a quorum; nil if it has one.
+    var leaderlessFor: Duration? { get }
     var status: NodeStatus { get }
 
     func submit(

@@ -160,6 +160,8 @@ package final class Core {
         service?.submitRequests()
         isBatchOpen = false
         guard let replica else { return }
+        // Before any other member hears of this batch.
+        if statusBuilder.hasStoppedBeingOnlyVoter(replica) { publishStatus() }
         flush()
         let now = now
         if statusBuilder.isDue(now) || statusBuilder.extraBytes != replica.extraBytes {

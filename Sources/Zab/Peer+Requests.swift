@@ -72,6 +72,12 @@ extension Peer {
         withReadOnlyLeader { $0.learners() } ?? []
     }
 
+    /// Whether no other server has a vote, or is about to get one.
+    package var isOnlyVoter: Bool {
+        state.ensemble.voters.count == 1 && state.ensemble.voters.contains(state.id)
+            && state.memberships?.pending.isEmpty != false
+    }
+
     /// The log must keep all transactions after this zxid, because a learner still needs them. Nil
     /// if every learner has everything.
     package var oldestAwaited: Zxid? { withReadOnlyLeader { $0.oldestAwaited } ?? nil }

@@ -16,7 +16,6 @@ import ZnodeTree
 /// `/v1/cluster` and `/v1/node`.
 struct ClusterResource: Sendable {
     let node: any NodeInterface
-    let freshness: Freshness
     let watch: ClusterStateProvider
     let members: ClusterMonitor
     let metrics: RequestMetrics
@@ -29,11 +28,11 @@ struct ClusterResource: Sendable {
             return .now(call.streamed(try ClusterStream.open(self, call), "text/event-stream"))
         }
         let condition = try ReadCondition(headers: call.headers)
-        return try freshness.answerOrLongPoll(
-            call, kind: ClusterStateProvider.clusterWaits, interests: []
-        ) { trigger throws(Problem) in
+        let plan = LongPoll.Plan(kind: ClusterStateProvider.clusterWaits, interests: []) {
+            trigger throws(Problem) in
             trigger.resultIfModified(try self.clusterResponse(condition, call))
         }
+        return try .answerOrWait(call, plan)
     }
 
     /// `GET /v1/cluster/timeline`.

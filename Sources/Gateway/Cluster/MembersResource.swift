@@ -20,7 +20,8 @@ struct MembersResource: Sendable {
     /// `GET /v1/cluster/members`.
     func readMembers(_ call: Call) throws(Problem) -> Reply {
         let condition = try ReadCondition(headers: call.headers)
-        return try freshness.whenFresh(call, isShort: { true }) { () throws(Problem) in
+        return try freshness.whenFresh(call, usual: .local, isShort: { true }) {
+            () throws(Problem) in
             let members = node.status.membership
             return .now(
                 try call.notModifiedResponse(members.tag, condition, zxid: node.servedZxid)

@@ -253,6 +253,8 @@ final class EventStream: Sendable {
                 // The filter has left out all events of this batch. Read the next batch later, so
                 // that other streams can run first.
                 pumpInBackground(&state)
+            } else if source.node.isCutOff {
+                closeEarly("electing", &state)
             } else if let ending = state.ending {
                 finish(ending, &state)
             }

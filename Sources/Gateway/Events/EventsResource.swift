@@ -12,7 +12,6 @@ import ZnodeTree
 /// `/v1/events` and `/v1/watchers`.
 struct EventsResource: Sendable {
     let node: any NodeInterface
-    let freshness: Freshness
     let past: PastReads
     let source: EventSource
 
@@ -56,8 +55,8 @@ struct EventsResource: Sendable {
     }
 
     /// Answers with a stream of Server-Sent Events. A browser's `EventSource` does not reconnect
-    /// after an error status. So the stream opens even if there is no quorum. If the client's
-    /// cursor cannot be used, the first event of the stream reports this.
+    /// after an error status. So the stream opens even at a node that is cut off, and then ends with
+    /// `bye`. If the client's cursor cannot be used, the first event of the stream reports this.
     private func serverSentEvents(
         _ reader: EventReader, _ call: Call
     ) throws(Problem) -> Reply {
@@ -95,6 +94,7 @@ struct EventsResource: Sendable {
         let since = try call.query.text("since")
         let start = since == nil || since == "now" ? nil : try startCursor(since)
         try node.checkServing()
+        try node.requireLeader()
         return try whenCursorApplied(start, for: call) { () throws(Problem) in
             .now(
                 try EventStream.open(.lines, reader: reader, from: start, isReset: false, for: call)
@@ -137,6 +137,7 @@ struct EventsResource: Sendable {
             }
         }
         guard cursor.zxid > node.history.last else { return try proceed() }
+        try node.requireLeader()
         return node.afterApplying(cursor.zxid, timeout: call.timeLeft) { outcome throws(Problem) in
             guard outcome == .ready else { throw Problem(.nodeBehind) }
             return try proceed()
@@ -201,12 +202,11 @@ private final class EventPolling: Sendable {
     /// Then answers from memory, or waits for new events.
     func start() throws(Problem) -> Reply {
         guard case .onDisk = reader.quick.read(from: cursor.withLock { $0 }) else {
-            return try events.freshness.answerOrLongPoll(
-                call, kind: "events", interests: reader.filter.interests
-            ) {
+            let plan = LongPoll.Plan(kind: "events", interests: reader.filter.interests) {
                 trigger throws(Problem) in
                 try self.attempt(trigger)
             }
+            return try .answerOrWait(call, plan)
         }
         let hasLeft: @Sendable () -> Bool = { self.call.client.hasLeft }
         return .later { [self] pending in
@@ -225,6 +225,7 @@ private final class EventPolling: Sendable {
             cursor.withLock { $0 = batch.next }
             return try start()
         case .batch(let batch):
+            if batch.events.isEmpty, !batch.hasMore { try node.requireLeader() }
             return .now(answer(batch))
         case .expired(let floor) where isFromOldest && floor > cursor.withLock({ $0.zxid }):
             cursor.withLock { $0.advance(through: floor) }
@@ -274,6 +275,8 @@ private final class EventPolling: Sendable {
             case .batch(let batch) where batch.events.isEmpty:
                 cursor.withLock { $0 = batch.next }
                 if batch.hasMore { continue }
+                // Only a node with a leader knows that nothing has happened.
+                try node.requireLeader()
                 return trigger.isLast ? .answer(answer(batch)) : nil
             case .batch(let batch):
                 // If `first` has not read all events, `next` has a position in a transaction.

@@ -51,6 +51,21 @@ enum PollResult: Sendable {
 /// must not return nil.
 typealias PollAttempt = @Sendable (PollTrigger) throws(Problem) -> PollResult?
 
+extension Reply {
+    /// Answers now, or lets the request wait until there is an answer.
+    ///
+    /// - Throws: The errors of the attempt.
+    static func answerOrWait(_ call: Call, _ plan: LongPoll.Plan) throws(Problem) -> Reply {
+        let trigger: PollTrigger = call.wait == nil ? .deadline(quietThrough: nil) : .anything
+        if let found = try plan.attempt(trigger) { return try found.makeReply() }
+        // The changes to wait for can depend on the first attempt. `LongPoll.begin` registers them and
+        // then makes another attempt, so the request misses no change.
+        var plan = plan
+        plan.interests = plan.pollOptions.next?() ?? plan.interests
+        return .wait(plan)
+    }
+}
+
 /// A request that waits for a change. It is answered exactly once: when an attempt succeeds, when
 /// the wait is over, or when the client disconnects.
 final class LongPoll: Sendable {
@@ -80,10 +95,14 @@ final class LongPoll: Sendable {
 
     /// What a request waits for.
     struct Plan: Sendable {
+        /// The name of this kind of wait in `/v1/watchers`.
         let kind: String
-        let interests: [Interest]
-        let pollOptions: Options
-        let attempt: PollAttempt
+        /// The changes after which there may be an answer.
+        var interests: [Interest]
+        var pollOptions: Options = Options()
+        /// Reads the served state and tries to answer. It is called on different threads, but never on
+        /// two threads at the same time.
+        var attempt: PollAttempt
     }
 
     private let pending: PendingReply
@@ -111,7 +130,7 @@ final class LongPoll: Sendable {
 
     /// Begins to wait.
     ///
-    /// `Freshness.answerOrLongPoll` has already made an attempt, but something may have changed
+    /// `Reply.answerOrWait` has already made an attempt, but something may have changed
     /// since. So this method registers the request for changes, and then makes another attempt.
     /// Later, each change causes an attempt. Long attempts run on the queue for long reads, short
     /// ones on the waits thread.

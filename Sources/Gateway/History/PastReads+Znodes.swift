@@ -25,7 +25,8 @@ extension PastReads {
                 "at does not work below /zookeeper, which servers change without transactions.",
                 path: path)
         }
-        return try freshness.whenFresh(call, isShort: { true }) {
+        // An earlier state never changes. `answerFromHistory` asks a quorum if this node may lack it.
+        return try freshness.whenFresh(call, usual: .local, isShort: { true }) {
             self.answerFromHistory(
                 to: point, of: HistoryFilter(path, scope), call, past: past, answer: answer)
         }

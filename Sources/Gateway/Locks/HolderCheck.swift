@@ -37,7 +37,7 @@ struct HolderCheck: Sendable {
         then next: @escaping @Sendable (ReadOutcome) throws(Problem) -> Reply
     ) -> Reply {
         let askedAt = Uptime.now
-        return .after({ freshness.confirmState(within: call.timeLeft, $0) }) {
+        return .after({ freshness.confirmRead(within: call.timeLeft, $0) }) {
             outcome throws(Problem) in
             guard outcome == .ready, node.exists(entry), isSlow(since: askedAt) else {
                 return try next(outcome)
@@ -57,11 +57,10 @@ struct HolderCheck: Sendable {
     func answer(
         _ response: HTTPResponse, hasWaited: Bool, readAgain: @escaping ReplyStep
     ) throws(Problem) -> Reply {
-        switch try call.query.choice("consistency", ReadOptions.Consistency.self) {
-        case .local: return .now(response)
-        case .linearizable where !hasWaited && !isSlow(since: call.receivedAt):
+        if call.query.has("consistency", "local") { return .now(response) }
+        let wanted = try ReadOptions(headers: call.headers, query: call.query)
+        if wanted.consistency == .linearizable, !hasWaited, !isSlow(since: call.receivedAt) {
             return .now(response)
-        case .linearizable, nil: break
         }
         return confirm { outcome throws(Problem) in
             guard outcome == .ready else { throw node.readFailureProblem(outcome) }

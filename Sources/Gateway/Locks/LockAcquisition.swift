@@ -263,13 +263,16 @@ struct LockAcquisition: Sendable {
             blocker.withLock { $0 }.map(node.exists) == true || !node.hasManyChildren(path)
         }
         let attempt: PollAttempt = { trigger throws(Problem) -> PollResult? in
+            // A node that is cut off cannot withdraw the entry, and after an error the client would not
+            // know it. So the client gets its place, as at the deadline.
+            let isLast = trigger.isLast || node.isCutOff
             let known = blocker.withLock { $0 }
             let (isThere, isBlocked) = node.served.read { tree in
                 (tree.find(entry) != nil, known.map { tree.find($0) != nil } ?? false)
             }
             guard isThere else { throw entryGoneProblem(entry) }
             if isBlocked {
-                guard trigger.isLast else { return nil }
+                guard isLast else { return nil }
                 // The answer contains the position in the queue. In a long queue it takes long to
                 // find the position, so another thread does this.
                 return .maker(isLong: node.hasManyChildren(path)) { () throws(Problem) in
@@ -278,14 +281,15 @@ struct LockAcquisition: Sendable {
             }
             let blockers = blockers(of: own)
             blocker.withLock { $0 = blockers.last.map { path.appending($0) } }
-            guard blockers.count == 0 || trigger.isLast else { return nil }
+            guard blockers.count == 0 || isLast else { return nil }
             return .maker { () throws(Problem) in answer(own, blockers, hasWaited: known != nil) }
         }
         do throws(Problem) {
             let pollOptions = LongPoll.Options(isShort: isShort, next: next, onLeave: dequeue)
-            return try locks.freshness.answerOrLongPoll(
-                call, kind: kind.rawValue, interests: [], pollOptions: pollOptions, attempt: attempt
-            )
+            return try .answerOrWait(
+                call,
+                LongPoll.Plan(
+                    kind: kind.rawValue, interests: [], pollOptions: pollOptions, attempt: attempt))
         } catch {
             // The client gets an error, for example `busy`, and does not know that it has an entry.
             // So it must not keep the entry.

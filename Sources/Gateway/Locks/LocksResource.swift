@@ -131,10 +131,8 @@ struct LocksResource: Sendable {
         }
         guard call.wait != nil else { return .now(answer) }
         let watched = [entry, lock.appending(blocker)]
-        return try freshness.answerOrLongPoll(
-            call, kind: kind.rawValue,
-            interests: watched.map { Interest($0, scope: .node, kinds: .deleted) }
-        ) {
+        let interests = watched.map { Interest($0, scope: .node, kinds: .deleted) }
+        let plan = LongPoll.Plan(kind: kind.rawValue, interests: interests) {
             trigger throws(Problem) in
             guard trigger.isLast || !watched.allSatisfy(node.exists) else { return nil }
             return .maker(isLong: node.hasManyChildren(lock)) { () throws(Problem) in
@@ -143,6 +141,7 @@ struct LocksResource: Sendable {
                 return try check.answer(answer, hasWaited: true, readAgain: readAgain)
             }
         }
+        return try freshness.poll(call, plan)
     }
 
     /// The position of one entry in the queue, and the name of the last entry that blocks it.

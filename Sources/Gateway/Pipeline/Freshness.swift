@@ -13,6 +13,7 @@ final class Freshness: Sendable {
     private let node: any NodeInterface
     private let stateAge = StateAge()
     private let readsAfterWaiting = InlineWorkBudget()
+    private let wasCutOff: Atomic<Bool> = Atomic(false)
 
     init(_ node: any NodeInterface) { self.node = node }
 
@@ -20,6 +21,7 @@ final class Freshness: Sendable {
     ///
     /// - Parameters:
     ///   - call: The request.
+    ///   - usual: The consistency if the client has chosen none.
     ///   - earliest: A transaction that the client has already seen. The read waits until this node
     ///     has applied it.
     ///   - isShort: Whether the read is quick enough for an HTTP thread or the replica's thread.
@@ -29,10 +31,10 @@ final class Freshness: Sendable {
     ///   `zxid-diverged` for a zxid that a recovery has discarded, and the errors of `ReadOptions`
     ///   and `read`.
     func whenFresh(
-        _ call: Call, after earliest: Zxid? = nil,
+        _ call: Call, usual: ReadOptions.Consistency = .linearizable, after earliest: Zxid? = nil,
         isShort: @escaping @Sendable () -> Bool = { false }, _ read: @escaping ReplyStep
     ) throws(Problem) -> Reply {
-        let wanted = try ReadOptions(headers: call.headers, query: call.query)
+        let wanted = try ReadOptions(headers: call.headers, query: call.query, usual: usual)
         // If a recovery has discarded `earliest`, there is no reason to wait for it.
         let known = earliest.flatMap {
             self.node.served.lineage?.mayContain($0) == false ? nil : $0
@@ -56,8 +58,11 @@ final class Freshness: Sendable {
                 return try self.readAfterWaiting(isShort, read)
             }
         }
-        if wanted.consistency == .linearizable { return .current(proceed) }
-        if let limit = wanted.maximumAge, stateAge.value.map({ $0 > limit }) ?? true {
+        if wanted.consistency == .linearizable, !node.roleSummary.isOnlyVoter {
+            return .confirmed(proceed)
+        }
+        if let limit = wanted.maximumAge, age.map({ $0 > limit }) ?? true {
+            if node.isCutOff { throw Problem(.tooStale) }
             call.markQuorumWaitStart()
             // Give up early, because the client can ask another node.
             let timeout = min(call.timeLeft, Self.confirmationInterval)
@@ -72,7 +77,9 @@ final class Freshness: Sendable {
     }
 
     /// Called just before a request reads the served state.
-    func recordStateAge(_ call: Call) { call.age.withLock { $0 = stateAge.value } }
+    func recordStateAge(_ call: Call) { call.age.withLock { $0 = age } }
+
+    private var age: Duration? { node.roleSummary.isOnlyVoter ? .zero : stateAge.value }
 
     /// How often `confirmStateIfOld` is called.
     static let confirmationInterval = Duration.seconds(1)
@@ -92,6 +99,30 @@ final class Freshness: Sendable {
             if outcome == .ready { stateAge.confirm(start) }
             complete(outcome)
         }
+    }
+
+    /// Like `confirmState`, but gives up as soon as this node is cut off.
+    func confirmRead(within timeout: Duration, _ complete: @escaping SendableReadCompletion) {
+        let (start, patience) = (Uptime.now, node.patienceForLeader)
+        node.linearize(timeout: max(.zero, min(timeout, patience))) { [self] outcome in
+            if outcome == .ready {
+                stateAge.confirm(start)
+                return complete(outcome)
+            }
+            // An election may have begun during the wait, and gets its full time. An early failure
+            // means that the node is stopping.
+            let waited = Uptime.now - start
+            guard patience < timeout, waited >= patience / 2, node.patienceForLeader > .zero else {
+                return complete(outcome)
+            }
+            confirmRead(within: timeout - waited, complete)
+        }
+    }
+
+    /// Called periodically. When this node is cut off, all waits learn it.
+    func endWaitsIfCutOff() {
+        let isCutOff = node.isCutOff
+        if !wasCutOff.exchange(isCutOff, ordering: .relaxed), isCutOff { node.waits.recheck(nil) }
     }
 
     /// Refuses a minimum zxid that this node can never reach.
@@ -127,76 +158,64 @@ final class Freshness: Sendable {
 
     /// Reads the served tree when it is new enough, and lets the request wait for changes.
     ///
-    /// - Parameters: See `whenFresh` and `answerOrLongPoll`.
+    /// - Parameters: See `whenFresh` and `Reply.answerOrWait`.
     func readOrWait(
         _ call: Call, kind: String, interests: [Interest], after earliest: Zxid? = nil,
         isShort: @escaping @Sendable () -> Bool, attempt: @escaping PollAttempt
     ) throws(Problem) -> Reply {
         try whenFresh(call, after: earliest, isShort: isShort) { () throws(Problem) in
-            try self.answerOrLongPoll(
-                call, kind: kind, interests: interests, pollOptions: .init(isShort: isShort)
-            ) {
-                trigger throws(Problem) in
-                if call.wait != nil { self.recordStateAge(call) }
-                return try attempt(trigger)
-            }
+            try self.poll(
+                call,
+                LongPoll.Plan(
+                    kind: kind, interests: interests, pollOptions: .init(isShort: isShort),
+                    attempt: attempt))
         }
     }
 
-    /// Answers now, or lets the request wait until there is an answer.
+    /// Answers a read that `whenFresh` has let through, or lets it wait for a change.
     ///
-    /// - Parameters:
-    ///   - call: The request, with or without a wait.
-    ///   - kind: The name of this kind of wait in `/v1/watchers`.
-    ///   - interests: The changes after which there may be an answer.
-    ///   - pollOptions: Optional behaviour of the wait.
-    ///   - isCurrent: Whether the request has already waited for this node to be up to date.
-    ///   - attempt: Reads the served state and tries to answer. It is called on different threads,
-    ///     but never on two threads at the same time.
-    /// - Returns: The answer, or the next step.
-    /// - Throws: The errors of the attempt, and `busy`.
-    func answerOrLongPoll(
-        _ call: Call, kind: String, interests: [Interest],
-        pollOptions: LongPoll.Options = LongPoll.Options(), isCurrent: Bool = false,
-        attempt: @escaping PollAttempt
+    /// - Throws: `electing` if this node is cut off and has nothing new, unless the client accepts any
+    ///   age. Also the errors of the attempt, and `busy`.
+    func poll(_ call: Call, _ plan: LongPoll.Plan) throws(Problem) -> Reply {
+        guard let wait = call.wait else { return try .answerOrWait(call, plan) }
+        let wanted = try ReadOptions(headers: call.headers, query: call.query)
+        var guarded = plan
+        guarded.attempt = { [self] trigger throws(Problem) in
+            recordStateAge(call)
+            if wanted.acceptsAnyAge { return try plan.attempt(trigger) }
+            if !trigger.isLast, let found = try plan.attempt(trigger) { return found }
+            try node.requireLeader()
+            return trigger.isLast ? try plan.attempt(trigger) : nil
+        }
+        guard wanted.consistency == .local, !node.roleSummary.isOnlyVoter,
+            case .tags(let tags) = try ReadCondition(headers: call.headers).ifNoneMatch
+        else { return try .answerOrWait(call, guarded) }
+        return try pollWithoutGoingBack(call, guarded, from: tags, wait: wait)
+    }
+
+    /// The client may have got its tags from a node that is ahead of this one. So before a poll gets
+    /// another state, this node must know that its state is not the older one.
+    private func pollWithoutGoingBack(
+        _ call: Call, _ plan: LongPoll.Plan, from tags: [EntityTag], wait: Duration
     ) throws(Problem) -> Reply {
-        let trigger = call.wait == nil ? PollTrigger.deadline(quietThrough: nil) : .anything
-        // The client may have got its tag from a node that is ahead of this one. The client must
-        // not get an older state, so first wait until this node is up to date. This is not needed
-        // for the cluster's state, which is not part of the tree (`interests` is then empty).
-        let mayBeBehind =
-            !isCurrent && call.wait != nil && !interests.isEmpty
-            && node.roleSummary.role != .looking
-            && call.headers.contains("If-None-Match")
-        var hasAnswer = true
+        let areReached: @Sendable () -> Bool = { [node] in
+            tags.allSatisfy { $0.newestZxid.map { $0 <= node.servedZxid } == true }
+        }
+        if node.roleSummary.role == .looking, areReached() { return try .answerOrWait(call, plan) }
         do throws(Problem) {
-            if let found = try attempt(trigger) {
-                if !mayBeBehind { return try found.makeReply() }
-            } else {
-                hasAnswer = false
-            }
+            if try plan.attempt(.anything) == nil { return .wait(plan) }
         } catch {
-            if !mayBeBehind { throw error }
+            // A refusal, such as `no-node`, is another state too. The next attempt repeats it.
         }
-        if hasAnswer {
-            return node.afterLinearizing(timeout: min(call.wait ?? .zero, call.timeLeft)) {
-                _ throws(Problem) in
-                // Without a quorum, the client gets this node's state as it is.
-                try self.readAfterWaiting({ pollOptions.isShort?() != false }) {
-                    () throws(Problem) in
-                    try self.answerOrLongPoll(
-                        call, kind: kind, interests: interests, pollOptions: pollOptions,
-                        isCurrent: true,
-                        attempt: attempt)
-                }
+        try node.requireLeader()
+        return .after({ self.confirmRead(within: min(wait, call.timeLeft), $0) }) {
+            [self] outcome throws(Problem) in
+            guard outcome == .ready || areReached() else { throw node.readFailureProblem(outcome) }
+            return try readAfterWaiting({ plan.pollOptions.isShort?() != false }) {
+                () throws(Problem) in
+                try .answerOrWait(call, plan)
             }
         }
-        // `next` returns the changes to wait for. They can depend on the first attempt, so `next`
-        // must be called after this attempt. `begin` registers the request for these changes and
-        // then makes another attempt, so the request misses no change.
-        let interests = pollOptions.next?() ?? interests
-        return .wait(
-            .init(kind: kind, interests: interests, pollOptions: pollOptions, attempt: attempt))
     }
 }
 

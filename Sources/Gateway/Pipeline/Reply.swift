@@ -22,6 +22,8 @@ enum Reply: Sendable {
         then: @Sendable (WriteOutcome) throws(Problem) -> Reply)
     /// Continue on the replica's thread, when the tree has every write that was acknowledged so far.
     case current(ReplyStep)
+    /// Like `current`, for a read of the tree. It does not wait at a node that is cut off.
+    case confirmed(ReplyStep)
     /// Wait for a change.
     indirect case wait(LongPoll.Plan)
     /// Continue on a lane. The request is refused if it waits there for too long, unless it `isBegun`:

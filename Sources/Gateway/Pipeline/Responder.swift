@@ -91,7 +91,8 @@ final class Responder: Sendable {
             if case .key = call.match.target, problem.outcome == .notApplied {
                 problem.outcome = .unknown
             }
-            var response = response(to: problem, call.requestID, isHeld: call.wait != nil)
+            var response = response(
+                to: problem, call.request.head, call.requestID, isHeld: call.wait != nil)
             finish(&response, call, problem: problem)
             return response
         }
@@ -125,6 +126,14 @@ final class Responder: Sendable {
         case .current(let next):
             call.markQuorumWaitStart()
             freshness.confirmState(within: call.timeLeft) { [pending] outcome in
+                outcome == .ready
+                    ? pending.resume(next)
+                    : pending.fail(call.context.node.readFailureProblem(outcome))
+            }
+        case .confirmed(let next):
+            try context.node.requireLeader()
+            call.markQuorumWaitStart()
+            freshness.confirmRead(within: call.timeLeft) { [pending] outcome in
                 outcome == .ready
                     ? pending.resume(next)
                     : pending.fail(call.context.node.readFailureProblem(outcome))
@@ -205,7 +214,7 @@ final class Responder: Sendable {
         _ head: HTTPRequestHead, credentials: Credentials, requestID: RequestID,
         problem: Problem
     ) -> HTTPResponse {
-        var response = response(to: problem, requestID)
+        var response = response(to: problem, head, requestID)
         metrics.countRefused(head, status: response.status)
         let slot = problem.expiredName.map(context.clientCounts.slot) ?? credentials.countingSlot
         context.clientCounts.count(slot, status: response.status)
@@ -219,7 +228,7 @@ final class Responder: Sendable {
     func refuse(_ problem: Problem, head: HTTPRequestHead?, requestID: RequestID)
         -> HTTPResponse
     {
-        var response = response(to: problem, requestID)
+        var response = response(to: problem, head, requestID)
         guard let head else { return response }
         auditor.signAndAudit(
             for: &response, problem: problem, head: head, credentials: Credentials())
@@ -228,10 +237,11 @@ final class Responder: Sendable {
     }
 
     private func response(
-        to problem: Problem, _ requestID: RequestID, isHeld: Bool = false
+        to problem: Problem, _ head: HTTPRequestHead?, _ requestID: RequestID, isHeld: Bool = false
     ) -> HTTPResponse {
-        problem.response(
-            adding: context.headers(
-                requestID, zxid: problem.zxid ?? context.node.servedZxid, isHeld: isHeld))
+        let common = context.headers(
+            requestID, zxid: problem.zxid ?? context.node.servedZxid, isHeld: isHeld)
+        return head?.endedEventStream(insteadOf: problem.status, adding: common)
+            ?? problem.response(adding: common)
     }
 }

@@ -11,6 +11,7 @@ import ZnodeTree
 struct SessionsResource: Sendable {
     let node: any NodeInterface
     let context: GatewayContext
+    let freshness: Freshness
     let runner: ChangeRunner
 
     /// `POST /v1/sessions`.
@@ -105,27 +106,31 @@ struct SessionsResource: Sendable {
     func readSession(_ call: Call) throws(Problem) -> Reply {
         let id = call.sessionID
         try checkOwner(id, call)
-        return try node.withLiveSession(id) { _ throws(Problem) in
-            // The answer lists the paths of all ephemerals. The answer is long if there are many
-            // paths, or a few very long ones.
-            let isLong =
-                node.served.read { $0.ephemeralPathBytes(of: id) } > InlineWork.bytes
-            return try .run(aside: isLong) { () throws(Problem) in
-                let tree = node.served.view()
-                guard let timeout = tree.timeout(of: id) else {
-                    throw node.sessionExpiredProblem(id)
+        // The answer lists the paths of all ephemerals. It is long if there are many paths, or a few
+        // very long ones.
+        let isShort: @Sendable () -> Bool = {
+            node.served.read { $0.ephemeralPathBytes(of: id) } <= InlineWork.bytes
+        }
+        return try freshness.whenFresh(call, isShort: isShort) { () throws(Problem) in
+            try node.withLiveSession(id) { _ throws(Problem) in
+                try .run(aside: !isShort()) { () throws(Problem) in
+                    let tree = node.served.view()
+                    guard let timeout = tree.timeout(of: id) else {
+                        throw node.sessionExpiredProblem(id)
+                    }
+                    return .now(
+                        call.json(zxid: tree.lastApplied) { json in
+                            json.session(
+                                id, timeoutMs: timeout, ephemerals: tree.ephemerals(of: id))
+                        })
                 }
-                return .now(
-                    call.json(zxid: tree.lastApplied) { json in
-                        json.session(id, timeoutMs: timeout, ephemerals: tree.ephemerals(of: id))
-                    })
             }
         }
     }
 
     /// `GET /v1/sessions`, for administrators.
     func listSessions(_ call: Call) throws(Problem) -> Reply {
-        .lane(.reading) { () throws(Problem) in
+        try freshness.whenFresh(call) { () throws(Problem) in
             let tree = node.served.view()
             var listing = EphemeralListing(of: tree)
             return .now(

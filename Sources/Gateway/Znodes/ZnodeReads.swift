@@ -88,14 +88,18 @@ final class ZnodeReads: Sendable {
     ) throws(Problem) -> Reply? {
         guard call.wait == nil, !call.headers.contains("Aviary-Min-Zxid") else { return nil }
         let parameters = call.query.count - (call.query.contains("raw") ? 1 : 0)
-        if parameters == 0, node.roleSummary.hasServed {
+        let isLocal = parameters == 1 && call.query.has("consistency", "local")
+        guard
+            parameters == 0 || isLocal
+                || parameters == 1 && call.query.has("consistency", "linearizable")
+        else { return nil }
+        let role = node.roleSummary
+        if isLocal || role.isOnlyVoter {
+            guard role.hasServed else { return nil }
             return try smallZnodeResponse(path, form: form, condition: condition, for: call).map(
                 Reply.now)
         }
-        guard parameters == 1, call.query.has("consistency", "linearizable") else {
-            return nil
-        }
-        return .current { [self] () throws(Problem) in
+        return .confirmed { [self] () throws(Problem) in
             let small = try freshness.readInlineIfShort { () throws(Problem) in
                 try smallZnodeResponse(path, form: form, condition: condition, for: call)
             }

@@ -53,6 +53,8 @@ package struct NodeStatus: Sendable {
     package var strangers: [PeerID]
     /// How long this node has been without a leader that has a quorum; nil if it has such a leader.
     package var leaderlessFor: Duration?
+    /// See `RoleSummary.isOnlyVoter`.
+    package var isOnlyVoter: Bool = false
     /// How many bytes of a leader's whole state have arrived; nil if no state is being received.
     package var receivedBytes: Int?
     /// Whether this node's history is complete.
@@ -77,10 +79,14 @@ package struct RoleSummary: Equatable, Sendable {
     package var role: Status.Role
     /// False until the first synchronization after a start.
     package var hasServed: Bool
+    /// Whether this node's state is current without a confirmation, because no other member can
+    /// acknowledge a write that this node lacks.
+    package var isOnlyVoter: Bool
 
-    package init(role: Status.Role, hasServed: Bool) {
+    package init(role: Status.Role, hasServed: Bool, isOnlyVoter: Bool = false) {
         self.role = role
         self.hasServed = hasServed
+        self.isOnlyVoter = isOnlyVoter
     }
 }
 

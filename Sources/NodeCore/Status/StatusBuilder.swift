@@ -10,6 +10,8 @@ struct StatusBuilder {
     private(set) var hasServed = false
     /// The limit in the last status.
     private(set) var extraBytes: Int = 0
+    /// As in the last status.
+    private var wasOnlyVoter: Bool = false
     private var leaderlessSince: Milliseconds?
     private var synchronizations: SyncPoints?
     /// When the last message arrived from each server (in an election, or as an earlier leader),
@@ -22,6 +24,18 @@ struct StatusBuilder {
     var leaderFailures: LeaderFailures = LeaderFailures()
 
     func isDue(_ now: Milliseconds) -> Bool { now >= nextPublication }
+
+    /// Whether the last status says that this node is the only voter, and that is no longer true.
+    func hasStoppedBeingOnlyVoter(_ replica: Replica) -> Bool {
+        wasOnlyVoter && !isOnlyVoter(replica)
+    }
+
+    /// An observer could hear of a commit before this node's readers do, so a leader that has
+    /// learners confirms its reads. That also covers the time before a promotion is logged.
+    private func isOnlyVoter(_ replica: Replica) -> Bool {
+        hasServed && replica.status.hold == nil && replica.peer.isOnlyVoter
+            && (!replica.status.isSynchronized || replica.peer.learners.isEmpty)
+    }
 
     mutating func heard(server: PeerID, at time: Milliseconds) { heardFromServers[server] = time }
 
@@ -55,6 +69,7 @@ struct StatusBuilder {
         } else {
             leaderlessSince = leaderlessSince ?? now
         }
+        wasOnlyVoter = isOnlyVoter(replica)
         return NodeStatus(
             id: peer.state.id, protocolStatus: protocolStatus,
             membership: peer.state.memberships?.committed ?? settings.membership,
@@ -75,6 +90,7 @@ struct StatusBuilder {
             strangers: peer.state.ensemble.sortedVoters.filter(
                 peer.state.strangers.keys.contains),
             leaderlessFor: leaderlessSince.map { .milliseconds(now - $0) },
+            isOnlyVoter: wasOnlyVoter,
             receivedBytes: replica.receivedBytes, integrity: peer.state.integrity,
             pendingWrites: replica.pendingCount, parkedWrites: replica.parkedCount,
             sessions: served.read { $0.sessionCount }, counters: replica.counters,

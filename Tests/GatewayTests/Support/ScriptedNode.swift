@@ -25,13 +25,15 @@ final class ScriptedNode: NodeInterface {
     let waits = WaitService(limit: 1)
     let sessionUses = SessionRenewer { _ in }
     let roleSummary: RoleSummary
+    let leaderlessFor: Duration?
     private let writeOutcome: WriteOutcome
     private let readOutcome: ReadOutcome
     private let written = Mutex<[Write]>([])
 
     init(
         _ tree: DataTree = DataTree(), role: Status.Role = .following, hasServed: Bool = true,
-        write: WriteOutcome = .unknown, read: ReadOutcome = .ready
+        write: WriteOutcome = .unknown, read: ReadOutcome = .ready,
+        leaderlessFor: Duration? = nil, isOnlyVoter: Bool = false
     ) {
         served = ServedTree(tree)
         let disk = MemoryDisk()
@@ -49,7 +51,8 @@ final class ScriptedNode: NodeInterface {
         } catch {
             preconditionFailure("a disk in memory fails only when it is told to: \(error)")
         }
-        roleSummary = RoleSummary(role: role, hasServed: hasServed)
+        roleSummary = RoleSummary(role: role, hasServed: hasServed, isOnlyVoter: isOnlyVoter)
+        self.leaderlessFor = leaderlessFor
         writeOutcome = write
         readOutcome = read
     }

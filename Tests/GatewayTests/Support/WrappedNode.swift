@@ -21,6 +21,7 @@ extension WrappedNode {
     var waits: WaitService { node.waits }
     var sessionUses: SessionRenewer { node.sessionUses }
     var roleSummary: RoleSummary { node.roleSummary }
+    var leaderlessFor: Duration? { node.leaderlessFor }
     var status: NodeStatus { node.status }
 
     func distrust(_ reason: String) { node.distrust(reason) }
