@@ -35,8 +35,6 @@ struct Forwarding: Sendable {
     private(set) var request: Request
     /// For how long the proxy looks for a node that serves the request.
     let limit: Duration
-    /// Whether the proxy keeps this read from going back in time.
-    let needsFreshness: Bool
     /// Whether it is sent without the login if a node refuses that. The dashboard can then say why.
     let worksWithoutLogin: Bool
 
@@ -71,10 +69,9 @@ struct Forwarding: Sendable {
         limit =
             ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
         worksWithoutLogin = route.isImpersonal
-        needsFreshness =
-            manner == .read && (route.hasConsistency || route.address == "/v1/history")
-            && !head.headers.contains("Aviary-Min-Zxid")
-            && !query.contains("at")
+        if Self.lacksConsistency(route, query) {
+            request = request.with(parameter: "consistency", "linearizable")
+        }
         // A node prefers the parameter to the header. It explains why a new session has none.
         if let stated = try query.text("timeout"), route.address != "/v1/sessions" {
             request = request.with(parameter: "timeout", nil).with(
@@ -97,6 +94,15 @@ struct Forwarding: Sendable {
         } else if route.mayTakeLong || query.contains("recursive") {
             request = request.withLongTimeout()
         }
+    }
+
+    /// Whether the client has chosen nothing for a read of the tree. A node of 0.8 would then answer from
+    /// its own state. It refuses the parameter for the history and for sessions.
+    private static func lacksConsistency(_ route: RouteSummary, _ query: Query) -> Bool {
+        route.hasConsistency && !query.contains("consistency") && !query.contains("maxStale")
+            && !query.contains("at")
+            && !["/v1/cluster", "/v1/history", "/v1/sessions"].contains(
+                where: route.address.hasPrefix)
     }
 
     /// Some refusals, such as `no-outcome`, may end later, but not at another node. The client decides

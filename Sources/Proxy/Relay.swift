@@ -3,8 +3,6 @@ import AviaryKit
 import Foundation
 import Gateway
 import HTTPServer
-import Jute
-import Synchronization
 
 /// Passes the requests of local programs on to the ensemble, as its rules decide.
 final class Relay: Sendable {
@@ -12,7 +10,6 @@ final class Relay: Sendable {
     /// Nil if the proxy has no login.
     let login: EnsembleClient?
     let anonymous: EnsembleClient
-    private let floor: Mutex<ZxidFloor> = Mutex(ZxidFloor())
 
     init(login: ClientSettings?, anonymous: ClientSettings) {
         // A port may demand the login's certificate, even for a probe.
@@ -53,11 +50,9 @@ final class Relay: Sendable {
         {
             return await pass(incoming, forwarding, withheld: .noLogin, to: exchange)
         } catch {
-            if let refusal = error.response { floor.withLock { $0.raise(to: refusal) } }
-            exchange.respond(translation.response(to: error))
+            exchange.respond(translation.response(to: error, for: incoming.head))
             return
         }
-        floor.withLock { $0.raise(to: answer) }
         // The answer to HEAD has the length of a body that nobody sends.
         let length = answer.header("Content-Length").flatMap { Int($0) }
         let isStreamed = answer.stream != nil || incoming.method == .head && answer.status == 200
@@ -77,47 +72,8 @@ final class Relay: Sendable {
             try await client.sendOnce(request, within: forwarding.limit)
         case .newKey:
             try await client.send(request.once(), within: forwarding.limit)
-        case .read where forwarding.needsFreshness:
-            try await readFresh(request, within: forwarding.limit, with: client)
         case .read, .ownKey, .harmless, .once:
             try await client.send(request, within: forwarding.limit)
-        }
-    }
-
-    /// Reads at the floor. If a node has not reached it, a quorum says whether the floor is still valid.
-    private func readFresh(_ request: Request, within limit: Duration, with client: EnsembleClient)
-        async throws(AviaryError) -> Answer
-    {
-        guard let zxid = floor.withLock({ $0.zxid }) else {
-            return try await client.send(request, within: limit)
-        }
-        let start = ContinuousClock.now
-        do {
-            var local = request.with(header: "Aviary-Min-Zxid", "\(zxid)")
-            local.isFinal = { request.isFinal($0, $1) || ZxidFloor.isAboutFloor($0) }
-            // An attempt sets this only for a GET without a wait. A node that lags must say so soon.
-            if request.timedWait == nil { local = local.with(header: "Request-Timeout", "1s") }
-            return try await client.send(local, within: limit)
-        } catch {
-            guard ZxidFloor.isAboutFloor(error) else { throw error }
-        }
-        // The history has no linearizable read, so another read moves its node forward.
-        let isOfHistory = request.target.hasPrefix("/v1/history")
-        let confirmed =
-            isOfHistory
-            ? Request(.GET, "/v1/cluster/members?consistency=linearizable").with(
-                header: "Authorization", request.headers["Authorization"])
-            : request.with(parameter: "maxStale", nil).with(
-                parameter: "consistency", "linearizable")
-        do {
-            let answer = try await client.send(confirmed, within: max(.zero, start + limit - .now))
-            floor.withLock { $0.verify(zxid, by: answer) }
-            guard isOfHistory else { return answer }
-            return try await client.send(
-                request.with(header: "Aviary-Min-Zxid", answer.zxid), within: limit)
-        } catch {
-            if let refusal = error.response { floor.withLock { $0.verify(zxid, by: refusal) } }
-            throw error
         }
     }
 

@@ -19,6 +19,15 @@ struct Translation {
 
     private var hasProxysKey: Bool { if case .newKey = manner { true } else { false } }
 
+    func response(to error: AviaryError, for head: HTTPRequestHead) -> HTTPResponse {
+        let refusal = response(to: error)
+        // Only a node knows which web pages may read. An ended stream tells them nothing.
+        var headers = HTTPResponseHeaders()
+        headers.add("Access-Control-Allow-Origin", "*")
+        headers.add("Cache-Control", "no-store")
+        return head.endedEventStream(insteadOf: refusal.status, adding: headers) ?? refusal
+    }
+
     /// The node's refusal if that is the whole truth, and else a problem of the proxy.
     func response(to error: AviaryError) -> HTTPResponse {
         if let refusal = error.response, isWholeTruth(error) { return response(to: refusal) }

@@ -117,15 +117,20 @@ import Testing
     }
 
     @Test(arguments: [
-        ("GET /v1/znodes/a", "Accept: */*", true), ("POST /v1/reads", "Accept: */*", true),
-        ("GET /v1/history", "Accept: */*", true),
-        ("GET /v1/znodes/a", "Aviary-Min-Zxid: 1", false),
-        ("GET /v1/znodes/a?at=10m", "Accept: */*", false),
-        ("GET /v1/cluster", "Accept: */*", false), ("PUT /v1/znodes/a", "Accept: */*", false),
+        ("GET /v1/znodes/a", true), ("GET /v1/znodes/a?raw", true), ("POST /v1/reads", true),
+        ("GET /v1/locks/a?wait=5s", true), ("GET /v1/znodes/a?consistency=local", false),
+        ("GET /v1/znodes/a?maxStale=2s", false), ("GET /v1/znodes/a?at=10m", false),
+        ("GET /v1/history?path=/a", false), ("GET /v1/sessions", false), ("GET /v1/cluster", false),
+        ("GET /v1/cluster/members", false), ("PUT /v1/znodes/a", false),
     ])
-    func `reads of the present get the floor`(line: String, field: String, needsFreshness: Bool)
+    func `a read of the tree that has chosen nothing becomes linearizable`(
+        line: String, isAdded: Bool
+    )
         throws
     {
-        #expect(try forwarding(line, [field]).needsFreshness == needsFreshness)
+        for fields in [[], ["Aviary-Min-Zxid: 1"]] {
+            let target = try forwarding(line, fields).request.target
+            #expect(target.hasSuffix("consistency=linearizable") == isAdded)
+        }
     }
 }

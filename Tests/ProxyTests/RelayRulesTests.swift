@@ -144,19 +144,4 @@ private func answer(_ reply: String, zxid: Int = 1) -> Answer {
         }
         #expect(results.last == leaves)
     }
-
-    @Test func `the floor falls only when a quorum shows an older state`() throws {
-        var floor = ZxidFloor()
-        for (reply, zxid) in [("200", 5), ("404 no-node", 6), ("200", 2), ("503 electing", 9)] {
-            floor.raise(to: answer(reply, zxid: zxid))
-        }
-        let high = try #require(floor.zxid)
-        #expect(high.counter == 6)
-        floor.verify(high, by: answer("403 forbidden", zxid: 1))
-        floor.verify(high, by: answer("200", zxid: 7))
-        #expect(floor.zxid == high)
-        floor.verify(high, by: answer("200", zxid: 3))
-        floor.verify(high, by: answer("200", zxid: 2))
-        #expect(floor.zxid?.counter == 3)
-    }
 }
