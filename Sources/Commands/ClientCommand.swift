@@ -148,7 +148,7 @@ struct PathArgument: ExpressibleByArgument {
         let prefix = slash.map { String(typed[$0...].dropFirst()) } ?? typed
         let request = Request(
             .GET, "/v1/children", PathArgument(argument: parent)?.path,
-            ["prefix": prefix.isEmpty ? nil : prefix, "include": "stat"])
+            ["prefix": prefix.isEmpty ? nil : prefix, "include": "stat", "consistency": "local"])
         // A shell cannot show errors while it completes a word.
         let page = try? await ConnectionOptions.parse([]).client().send(request, within: .zero)
             .json()
@@ -226,7 +226,8 @@ struct FreshnessOptions: ParsableArguments {
         if local, maxStale != nil { throw ValidationError("Use --local or --max-stale, not both.") }
     }
 
-    var consistency: String? { local || at != nil || maxStale != nil ? nil : "linearizable" }
+    var needsQuorum: Bool { !local && at == nil && maxStale == nil }
+    var consistency: String { Request.consistency(isLocal: !needsQuorum) }
     var maximumAge: String? { maxStale.map { "\($0.value.milliseconds)ms" } }
 
     func read(_ resource: String, _ path: ZnodePath, values: Document.Values? = nil) -> Request {

@@ -325,7 +325,7 @@ export class Aviary {
   /** @private @param {string} resource @param {string} path @param {Reading} options */
   read(resource, path, { local, signal, ...others } = {}, query = {}) {
     warnOfUnknown(others)
-    return this.request(`/v1/${resource}${escapePath(path)}`, { query: { ...query, consistency: !local && 'linearizable' }, signal })
+    return this.request(`/v1/${resource}${escapePath(path)}`, { query: { ...query, consistency: local ? 'local' : 'linearizable' }, signal })
       .catch(expecting('no-node'))
   }
 

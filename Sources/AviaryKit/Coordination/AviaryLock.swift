@@ -89,7 +89,9 @@ extension EnsembleClient {
     /// cancelled first, or if the znode cannot be read.
     func isDeleted(_ znode: String, after zxid: String?) async -> Bool {
         do throws(AviaryError) {
-            let request = try Request(.GET, "znodes", at: znode, ["until": "deleted"]).with(
+            let request = try Request(
+                .GET, "znodes", at: znode, ["until": "deleted", "consistency": "local"]
+            ).with(
                 header: "Aviary-Min-Zxid", zxid
             ).waiting()
             while !Task.isCancelled { _ = try await sendUntilAnswered(request, isQuiet: true) }

@@ -79,8 +79,11 @@ public struct AviaryRequest: Sendable {
     {
         try self.init(
             .GET, "documents", at: path,
-            ["consistency": isLocal ? nil : "linearizable", "values": values.rawValue])
+            ["consistency": Self.consistency(isLocal: isLocal), "values": values.rawValue])
     }
+
+    /// The value of the parameter. It is never left out, because a node of 0.8 has another default.
+    package static func consistency(isLocal: Bool) -> String { isLocal ? "local" : "linearizable" }
 
     /// Without a tag, the node answers at once.
     func awaitingChange(of tag: String?) -> Self {

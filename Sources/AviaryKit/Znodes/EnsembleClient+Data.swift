@@ -9,7 +9,8 @@ extension EnsembleClient {
     /// - Returns: Nil if it does not exist.
     /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func get(_ path: String, local: Bool = false) async throws(AviaryError) -> Znode? {
-        try await read(Request(.GET, "znodes", at: path, ["consistency": consistency(local)]))?
+        try await read(
+            Request(.GET, "znodes", at: path, ["consistency": Request.consistency(isLocal: local)]))?
             .decoded(as: Znode.self)
     }
 
@@ -31,7 +32,10 @@ extension EnsembleClient {
         repeat {
             let request = try Request(
                 .GET, "children", at: path,
-                ["consistency": consistency(local), "limit": "10000", "cursor": cursor])
+                [
+                    "consistency": Request.consistency(isLocal: local), "limit": "10000",
+                    "cursor": cursor,
+                ])
             let page = try await read(request)?.decoded(as: Page.self)
             names += page?.children ?? []
             cursor = page?.next
@@ -214,8 +218,6 @@ extension EnsembleClient {
             return nil
         }
     }
-
-    private func consistency(_ isLocal: Bool) -> String? { isLocal ? nil : "linearizable" }
 
     func write(_ request: Request, tag: String?, fence: String?)
         async throws(AviaryError) -> ZnodeWrite

@@ -94,7 +94,7 @@ struct ExportCommand: ClientCommand {
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    var canAddLocal: Bool { freshness.consistency != nil }
+    var canAddLocal: Bool { freshness.needsQuorum }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var request = freshness.read("/v1/tree", path.path)

@@ -8,7 +8,8 @@ extension EnsembleClient {
     func holder(ofLock path: String) async -> String? {
         do {
             let lock = try await send(
-                Request(.GET, "/v1/locks", ZnodePath(path)), within: .milliseconds(500)
+                Request(.GET, "/v1/locks", ZnodePath(path), ["consistency": "local"]),
+                within: .milliseconds(500)
             ).json()
             guard let holder = lock[all: "holders"].first else { return nil }
             let name = oneLine(Array((holder.znodeValue ?? []).prefix(200)))

@@ -69,7 +69,8 @@ extension ACLOptions {
     {
         do {
             let acl = try await client.send(
-                Request(.GET, "/v1/acl", folder), within: .milliseconds(500)
+                Request(.GET, "/v1/acl", folder, ["consistency": "linearizable"]),
+                within: .milliseconds(500)
             ).json()
             return acl.array?.filter { $0[cell: "scheme"] == "world" }.flatMap { $0[all: "perms"] }
                 .compactMap(\.string)

@@ -27,7 +27,10 @@ struct FindCommand: ClientCommand {
         repeat {
             let request = Request(
                 .GET, "/v1/search", path.path,
-                ["name": name, "cursor": cursor, "consistency": local ? nil : "linearizable"])
+                [
+                    "name": name, "cursor": cursor,
+                    "consistency": Request.consistency(isLocal: local),
+                ])
             let page = try await client.send(request).json()
             for (place, found) in page[all: "paths"].compactMap(\.string).enumerated() {
                 let key = page[all: "keys"].dropFirst(place).first?.string
@@ -72,7 +75,7 @@ struct SizeCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(
             .GET, "/v1/sizes", path.path,
-            ["limit": "\(limit)", "consistency": local ? nil : "linearizable"])
+            ["limit": "\(limit)", "consistency": Request.consistency(isLocal: local)])
         let total = try await withProgress("counting") { () throws(AviaryError) in
             try await client.send(request.withLongTimeout()).json()
         }

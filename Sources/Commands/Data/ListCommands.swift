@@ -11,7 +11,7 @@ extension EnsembleClient {
     /// - Returns: The zxid of the first page's state.
     @discardableResult
     func forEachChild(
-        of path: ZnodePath, include: String, consistency: String?, maxStale: String? = nil,
+        of path: ZnodePath, include: String, consistency: String, maxStale: String? = nil,
         at moment: String? = nil,
         _ body: (JSONValue) throws(AviaryError) -> Void
     ) async throws(AviaryError) -> String? {
@@ -22,7 +22,8 @@ extension EnsembleClient {
                     .GET, "/v1/children", path,
                     [
                         "include": include, "limit": "5000", "cursor": cursor, "at": moment,
-                        "consistency": cursor == nil ? consistency : nil, "maxStale": maxStale,
+                        // A cursor has the zxid of the first page, and a node waits until it has that.
+                        "consistency": cursor == nil ? consistency : "local", "maxStale": maxStale,
                     ]))
             let page = try answer.json()
             for child in page[all: "children"] { try body(child) }
@@ -54,7 +55,7 @@ struct ListCommand: ClientCommand {
         child[cell: "name"] + "\t" + oneLine(child.znodeValue ?? [])
     }
 
-    var canAddLocal: Bool { freshness.consistency != nil }
+    var canAddLocal: Bool { freshness.needsQuorum }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var rows = [
@@ -111,7 +112,7 @@ struct TreeCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    var canAddLocal: Bool { freshness.consistency != nil }
+    var canAddLocal: Bool { freshness.needsQuorum }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
@@ -150,7 +151,8 @@ struct TreeCommand: ClientCommand {
         var children: [JSONValue] = []
         do {
             try await client.forEachChild(
-                of: path, include: "stat,data", consistency: nil, at: freshness.at?.text
+                of: path, include: "stat,data", consistency: freshness.consistency,
+                maxStale: freshness.maximumAge, at: freshness.at?.text
             ) { children.append($0) }
         } catch  where error.kind == .denied || error.kind == .notFound {
             printNotice("\(error)")

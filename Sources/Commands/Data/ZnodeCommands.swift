@@ -26,7 +26,7 @@ struct GetCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    var canAddLocal: Bool { freshness.consistency != nil }
+    var canAddLocal: Bool { freshness.needsQuorum }
 
     func validate() throws {
         if document.isWanted, raw || stat {

@@ -166,7 +166,7 @@ export class Config {
   async startStale() {
     const { target, values } = this.source
     const reads = await Promise.allSettled(this.sender.nodes.map(async node => {
-      const request = { nodes: [node], query: { values }, timeout: 0, signal: this.end.signal }
+      const request = { nodes: [node], query: { values, consistency: 'local' }, timeout: 0, signal: this.end.signal }
       const { text, zxid } = await this.sender.send(target, request)
       return this.stateOf({ content: new PatchedText(text), zxid }, [node])
     }))

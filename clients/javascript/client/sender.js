@@ -406,7 +406,7 @@ export class Sender {
    */
   askLocally(node, target, { shortcut, query, headers, ...rest }) {
     if (shortcut?.node !== node || shortcut.writes !== this.writes) return null
-    return this.ask(node, target, { ...rest, query: { ...query, consistency: null }, headers: { ...headers, 'Aviary-Min-Zxid': shortcut.zxid } })
+    return this.ask(node, target, { ...rest, query: { ...query, consistency: 'local' }, headers: { ...headers, 'Aviary-Min-Zxid': shortcut.zxid } })
       .catch(expecting('zxid-diverged'))
   }
 

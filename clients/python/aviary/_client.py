@@ -397,7 +397,7 @@ class AsyncAviary:
         return None
 
     async def _read(self, kind: str, path: str, local: bool, **query: Any) -> httpx.Response | None:
-        query["consistency"] = None if local else "linearizable"
+        query["consistency"] = "local" if local else "linearizable"
         with expecting("no-node"):
             return await self._sender.send(Request("GET", f"/v1/{kind}{escape(path)}", query))
         return None

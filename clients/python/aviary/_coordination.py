@@ -278,6 +278,7 @@ async def exists(sender: Sender, path: str, zxid: str) -> bool:
     """Waits a while for the deletion of a znode that has existed at this zxid."""
     target, after = "/v1/znodes" + escape(path), {"Aviary-Min-Zxid": zxid}
     with expecting("no-node"):
-        await sender.persist(Request("GET", target, {"until": "deleted"}, after, wait=10))
+        query = {"until": "deleted", "consistency": "local"}
+        await sender.persist(Request("GET", target, query, after, wait=10))
         return True
     return False

@@ -46,7 +46,9 @@ class Follower:
         self.callbacks: dict[object, Callable[[Any], object]] = {}
         self.lifetime = Lifetime()
         self._sender, self._default, self._decode, self._cache = sender, default, decode, cache
-        self._local = Request("GET", "/v1/documents" + escape(path), {"values": values})
+        self._local = Request(
+            "GET", "/v1/documents" + escape(path), {"values": values, "consistency": "local"}
+        )
         self._document: Any = None
         self._warning = ""
         self._has_heard_quorum = False

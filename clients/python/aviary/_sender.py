@@ -320,7 +320,7 @@ class Sender:
             and not call.failures
             and (shortcut.node, shortcut.writes) == (node, self.writes)
         ):
-            query = {**request.query, "consistency": None}
+            query = {**request.query, "consistency": "local"}
             headers = {**request.headers, "Aviary-Min-Zxid": shortcut.zxid}
             local = replace(request, query=query, headers=headers)
             with expecting("zxid-diverged"):

@@ -28,7 +28,8 @@ struct PublicCommand: AdministrativeCommand {
     private func warnOfUnreadableRoot(_ client: EnsembleClient) async {
         do {
             let document = try await client.send(
-                Request(.GET, "/v1/documents", path.path), within: .seconds(1))
+                Request(.GET, "/v1/documents", path.path, ["consistency": "linearizable"]),
+                within: .seconds(1))
             if document.header("Aviary-Protected") != nil {
                 printNotice(
                     "warning: \(path.path) has protected znodes, so strangers cannot read it as a document. Its open znodes are public"

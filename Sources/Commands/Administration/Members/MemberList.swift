@@ -20,7 +20,9 @@ package struct MemberList: Sendable {
     }
 
     init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(AviaryError) {
-        let query: KeyValuePairs = ["consistency": isLocal ? nil : "linearizable"]
+        let query: KeyValuePairs<String, String?> = [
+            "consistency": Request.consistency(isLocal: isLocal)
+        ]
         self.init(client, try await client.send(Request(.GET, Self.resource, nil, query)).json())
     }
 

@@ -16,13 +16,13 @@ struct DocumentFollower: Sendable {
     private var trouble: String?
 
     init(_ client: EnsembleClient, _ path: ZnodePath, values: Document.Values = .text) {
-        func read(_ consistency: String?) -> Request {
+        func read(_ consistency: String) -> Request {
             Request(
                 .GET, "/v1/documents", path,
                 ["consistency": consistency, "values": values == .text ? nil : values.rawValue])
         }
         self.path = path
-        localRead = read(nil)
+        localRead = read("local")
         poller = DocumentPoller(client, confirmed: read("linearizable"), local: localRead)
     }
 

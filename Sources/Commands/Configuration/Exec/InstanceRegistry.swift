@@ -65,7 +65,8 @@ actor InstanceRegistry {
     func isRefused(_ document: Document) async -> Bool {
         do {
             let marks = try await client.send(
-                Request(.GET, "/v1/documents", folder), within: .seconds(1))
+                Request(.GET, "/v1/documents", folder, ["consistency": "local"]),
+                within: .seconds(1))
             return try await self.document(at: newest(in: marks).refused) == document
         } catch {
             return false
@@ -77,7 +78,7 @@ actor InstanceRegistry {
         var poller = DocumentPoller(
             client,
             confirmed: Request(.GET, "/v1/documents", folder, ["consistency": "linearizable"]),
-            local: Request(.GET, "/v1/documents", folder))
+            local: Request(.GET, "/v1/documents", folder, ["consistency": "local"]))
         repeat {
             do throws(AviaryError) {
                 guard let marks = try await poller.poll() else { continue }
