@@ -72,6 +72,15 @@ function withPassword(options, pair) {
   return { ...options, headers: { 'Aviary-Auth': value, ...options?.headers } }
 }
 
+/** Why the page's node may lack changes; null if it has them all. */
+export function outdatedCause() {
+  if (!state.isConnected) return 'No node answers.'
+  if (state.cluster.recovery.state === 'held') return `Node ${state.nodeID} is held.`
+  if (!state.cluster.healthy) return 'There is no leader.'
+  const isBehind = state.cluster.members.some((/** @type {{ id: number, behind: boolean }} */ member) => member.id === state.nodeID && member.behind)
+  return state.cluster.recovery.state === 'healthy' && !isBehind ? null : `Node ${state.nodeID} is catching up.`
+}
+
 /** The message of the writes that are under way, and a node's warning about it. */
 let message = null
 
@@ -104,7 +113,23 @@ export function request(target, { node, bearer = sender.token, pair = password, 
   }
   const manner = isWrite ? { once, patience: 15_000 } : { repeatable: true, timeout: 0, patience: 5000 }
   const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
-  return via.send('/v1/' + target, { ...manner, ...withPassword(options, pair) }).then(noteWarning, error => { throw Object.assign(error, { isWrite }) })
+  const send = consistency => via.send('/v1/' + target, { ...manner, ...withPassword(options, pair), query: { ...consistency, ...options.query } })
+  const answer = isWrite || options.query?.at || !readsTree.test(target) ? send() : readTree(target, send)
+  return answer.then(noteWarning, error => { throw Object.assign(error, { isWrite }) })
+}
+
+const readsTree = /^(znodes|children|documents|acl|quotas|reads|search|sizes|targets|locks|tree|history|sessions)\b/
+
+/** Reads the current state. Only under the notice of old data does the page take the node's own state. */
+async function readTree(target, send) {
+  if (outdatedCause()) return send({ consistency: 'local' })
+  try {
+    // A member of 0.8 has another default, and knows no such parameter for the history and for sessions.
+    return await send(/^(history|sessions)/.test(target) ? {} : { consistency: 'linearizable' })
+  } catch (error) {
+    if (error.status < 500 || !outdatedCause()) throw error
+    return send({ consistency: 'local' })
+  }
 }
 
 /**

@@ -48,6 +48,8 @@ export class Folders {
     this.flat = null
     /** @private The cursor of the events. */
     this.since = ''
+    /** @private Whether folders were loaded while the node gave no cursor. */
+    this.lacksCursor = false
   }
 
   /** The paths of all rows, from top to bottom. */
@@ -79,7 +81,14 @@ export class Folders {
   /** @returns {Promise<boolean>} Whether there are more events. */
   async applyEvents() {
     const query = { path: this.tops, scope: 'subtree', limit: 10_000, since: this.since }
-    const { json } = await request('events', { query, signal: this.signal }).catch(error => error.status === 410 ? {} : Promise.reject(error))
+    const { json, status } = await request('events', { query, signal: this.signal }).catch(error => [410, 503].includes(error.status) ? { status: error.status } : Promise.reject(error))
+    // Without a leader, the tree is shown as the node has it. If there is no cursor yet, it is loaded again later.
+    if (status === 503) {
+      this.lacksCursor = !this.since
+      return false
+    }
+    if (this.lacksCursor) this.forget()
+    this.lacksCursor = false
     this.since = json?.next ?? ''
     if (!json) {
       this.forget()

@@ -20,5 +20,5 @@ export function verdictOf(cluster, isConnected) {
   if (condition === 'ok') return { tone: 'good', label: 'Healthy', title: 'Healthy', detail }
   if (condition === 'attention') return { tone: 'warning', label: 'Needs attention', title: 'Needs attention', detail }
   if (electing) return { tone: 'critical', label: 'No leader', title: 'An election has just begun', detail: 'Writes wait for the new leader.' }
-  return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'Writes fail. Reads may show old values.' }
+  return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'Writes and reads fail. This page shows what its node has.' }
 }
