@@ -1115,12 +1115,16 @@ paths:
         a message named after its type, with its cursor as `id`. Every 15 s the node also sends a
         comment, or a `bookmark` if the cursor has advanced. `reset` means that the client's cursor
         cannot be used. It contains the current cursor: read the state again, and events continue
-        from there. `bye` means that the node is stopping, or has no memory for events that the
-        client has not read: reconnect to get the rest. The stream also opens without a quorum.
+        from there. `bye` means that the node is stopping, has had no leader for 3.5 s, or has no
+        memory for events that the client has not read: reconnect to get the rest. Instead of 503, the
+        client gets a stream that ends at once, because an `EventSource` reconnects only after 200.
 
         As `application/x-ndjson`, each line is an event with its `cursor`. Without a wait, the
         answer ends after the newest event. With a wait, it ends when the wait is over. The last
         line says why the response has ended.
+
+        A node that has had no leader for 3.5 s cannot know that nothing has happened. It answers 503
+        `electing` instead of an empty batch, and refuses a new stream of lines.
       parameters:
         - name: path
           in: query
@@ -1267,6 +1271,8 @@ paths:
           schema: {$ref: '#/components/schemas/Cursor'}
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/session'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/requestTimeout'
@@ -1785,7 +1791,7 @@ paths:
       operationId: listMembers
       summary: The list of members. `/v1/cluster` shows how they are.
       parameters:
-        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/membersConsistency'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -2930,6 +2936,9 @@ paths:
       summary: All sessions; for administrators.
       security: [{}, {admin: []}]
       parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/requestTimeout'
         - $ref: '#/components/parameters/timeout'
@@ -3023,7 +3032,11 @@ paths:
       tags: [sessions]
       operationId: readSession
       summary: A session and its ephemerals; for its owner and administrators.
-      description: This read may be stale. Only a `keepalive` proves that the session lives.
+      description: Only a `keepalive` proves that the session will last for its timeout.
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
       responses:
         '200':
           description: The session.
@@ -3213,9 +3226,7 @@ paths:
       summary: An entry, and its position in the queue.
       description: |
         Without a `position`, the entry holds the lock. A node confirms this with a quorum before it
-        says so, also at the end of a wait. If it cannot, the response is 503, as for a linearizable
-        read. A response with a `position` may be stale, and so may every response to
-        `consistency=local`.
+        says so, also at the end of a wait. If it cannot, the response is 503.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
         Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
@@ -3398,9 +3409,7 @@ paths:
       summary: An entry, and its position in the queue.
       description: |
         Without a `position`, the entry leads. A node confirms this with a quorum before it
-        says so, also at the end of a wait. If it cannot, the response is 503, as for a linearizable
-        read. A response with a `position` may be stale, and so may every response to
-        `consistency=local`.
+        says so, also at the end of a wait. If it cannot, the response is 503.
 
         With a wait, an entry that has a `position` is answered when the entry before it is gone.
         Unlike a repeated `POST`, this writes nothing. But after a `POST` that got no response, 504
@@ -4006,23 +4015,29 @@ components:
       name: consistency
       in: query
       description: |
-        `local`: the committed state of this node. `linearizable`: a state that contains every write
-        that any node acknowledged before the request.
+        `linearizable`: a state that contains every write that any node acknowledged before the
+        request. That is the default, unless the request has `maxStale` or `at`. `local`: the
+        committed state of this node, however old, even without a leader.
+      # No default: some generated clients send a default, which would override `maxStale`.
+      schema: {enum: [local, linearizable]}
+    membersConsistency:
+      name: consistency
+      in: query
+      description: |
+        `local`: the list that this node has, even without a leader. `linearizable`: the current one.
       schema: {enum: [local, linearizable], default: local}
     entryConsistency:
       name: consistency
       in: query
       description: |
-        Leave it out, unless you confirm the response in another way. `local`: the node confirms
-        nothing, so the response does not prove that it is the entry's turn. `linearizable`: a
-        `position` is current too, at the beginning of a wait.
-      # No default: some generated clients send a default, and `local` would skip the confirmation.
+        Leave it out, unless you confirm the response in another way. With `local`, the node confirms
+        nothing, so the response does not prove that it is the entry's turn.
       schema: {enum: [local, linearizable]}
     maxStale:
       name: maxStale
       in: query
       description: |
-        The response has every write that was acknowledged longer ago than this. If the node cannot
+        Accepts an old state: the response has every write that was acknowledged longer ago than this. If the node cannot
         make sure of that within a second, the response is 503 `too-stale`. With a wait, this is
         checked when the wait begins.
       schema: {$ref: '#/components/schemas/Duration'}
@@ -4953,7 +4968,7 @@ components:
           description: The last line.
           required: [end, next]
           properties:
-            end: {enum: [caught-up, wait, expired, stopping, busy, revoked]}
+            end: {enum: [caught-up, wait, expired, stopping, busy, revoked, electing]}
             next: {$ref: '#/components/schemas/Cursor'}
     Issuer:
       description: A trusted issuer of JWTs.

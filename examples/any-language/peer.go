@@ -121,13 +121,13 @@ func campaign(ctx context.Context, own headers, address string) response {
 		}
 		// Each POST is a write, so wait with GET. Then confirm the turn with a POST, because
 		// request may have lost the response to an earlier one.
-		for request(ctx, "GET", entryPath(entry)+"&wait=5s", "", nil).Position > 0 {
+		for request(ctx, "GET", entryPath(entry)+"?wait=5s", "", nil).Position > 0 {
 		}
 	}
 }
 
 func entryPath(entry response) string {
-	return "/elections" + election + "/" + entry.Token + "?consistency=linearizable"
+	return "/elections" + election + "/" + entry.Token
 }
 
 // lead does the leader's work. It must return as soon as ctx ends.
@@ -150,7 +150,7 @@ func lead(ctx context.Context, name, fence string) {
 }
 
 func followPeers(ctx context.Context) {
-	const path = "/children/app/peers?include=data&limit=10000&consistency=linearizable&wait=5s"
+	const path = "/children/app/peers?include=data&limit=10000&wait=5s"
 	for tag := ""; ctx.Err() == nil; {
 		peers := request(ctx, "GET", path, "", headers{"If-None-Match": tag})
 		if peers.status != 0 && peers.etag != tag {

@@ -49,8 +49,7 @@ take_lock() {
         # Each POST is a write, so wait with GET, which also renews the session. Then confirm the
         # turn with a POST, because `request` may have lost the response to an earlier one.
         while [[ $status == 20[02] && $(jq .position <<<"$body") != null ]]; do
-            request "$(clock 60)" GET "/locks$lock/$entry?consistency=linearizable&wait=5s" '' \
-                "$session" || return
+            request "$(clock 60)" GET "/locks$lock/$entry?wait=5s" '' "$session" || return
         done
     done
     return 1
@@ -58,7 +57,7 @@ take_lock() {
 
 # Follows the configuration and runs the job, until a write fails or the main process is gone.
 work() {
-    local tag='"0"' config='/znodes/app/config?raw&consistency=linearizable&wait=5s' result
+    local tag='"0"' config='/znodes/app/config?raw&wait=5s' result
     while request "$(clock 30)" GET "$config" '' "If-None-Match: $tag" && kill -0 $$; do
         tag=$etag
         [[ $status == 200 ]] || continue
@@ -102,7 +101,7 @@ while true; do
             [[ $status == 200 ]]; do
             # The session lasts 20 s from `sent`. Noticing the deadline and stopping take up to 7 s.
             deadline=$((sent + 12))
-            request "$deadline" GET "/locks$lock/$entry?consistency=linearizable" '' || break
+            request "$deadline" GET "/locks$lock/$entry" '' || break
             [[ $status == 200 ]] || break # An administrator can break the lock.
             if [[ ! $worker ]]; then
                 echo "holding the lock"
