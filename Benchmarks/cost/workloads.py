@@ -16,6 +16,7 @@ KEYS = 256
 # The retention in the setup "keys". A jump of the clocks takes 2 s.
 KEY_SECONDS = 4
 ZNODE = "/v1/znodes/bench/%08d"
+LOCAL = ZNODE + "?consistency=local"
 DOCUMENT = "/v1/documents/large"
 CHANCE = random.Random(0)
 BEARER = f"Authorization: Bearer {TOKEN}\r\n"
@@ -125,10 +126,10 @@ def with_long_token(*, is_jwt: bool, varies: bool) -> Work:
 WORKS = {
     "bare": Work("bare libmicrohttpd, prepared answer", get("/ready/the/bench/%08d"), setup="bare"),
     "bare9": Work("bare libmicrohttpd, Aviary's answer", get(ZNODE), setup="bare"),
-    "get": Work("GET, 64 connections", get(ZNODE)),
-    "token": Work("GET with a token, 64", get(ZNODE, BEARER)),
-    "poll": Work("unchanged conditional GET, 64", get(ZNODE), polls=True),
-    "linear": Work("linearizable GET, 64", get(ZNODE + "?consistency=linearizable")),
+    "get": Work("local GET, 64 connections", get(LOCAL)),
+    "token": Work("local GET with a token, 64", get(LOCAL, BEARER)),
+    "poll": Work("unchanged conditional local GET, 64", get(LOCAL), polls=True),
+    "linear": Work("plain GET, which is linearizable, 64", get(ZNODE)),
     "put64": Work("PUT, 64 connections", put, writes=True),
     "author": Work(
         "PUT with a token and its author, 64", lambda key: put(key, BEARER), writes=True

@@ -61,8 +61,8 @@ static void readDocument(Client *client) {
     Link *link = freeLink(client);
     char *end = link->request;
     int wait = client->state.status ? 10 : 0;
-    end += sprintf(end, "GET /v1/documents/fleet?values=text%s HTTP/1.1\r\n",
-                   client->mayReadLocally ? "" : "&consistency=linearizable");
+    end += sprintf(end, "GET /v1/documents/fleet?values=text&consistency=%s HTTP/1.1\r\n",
+                   client->mayReadLocally ? "local" : "linearizable");
     if (client->mayReadLocally) end += sprintf(end, "Aviary-Min-Zxid: %016lx\r\n", client->state.zxid);
     if (wait) {
         end += sprintf(end, "If-None-Match: %s\r\nPrefer: wait=%d\r\n", client->state.tag, wait);

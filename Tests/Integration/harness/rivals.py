@@ -157,7 +157,7 @@ class Writer(Rival):
 
     def read(self, path):
         is_local = self.random.random() < 0.5
-        target = znode(path, consistency="local" if is_local else "linearizable")
+        target = znode(path, consistency="local") if is_local else znode(path)
         answer, call, member = self.ask("get", target)
         if answer is not None and answer.status in (200, 404):
             self._note_read(call, member, answer, {path: answer.json}, is_local)
@@ -166,7 +166,7 @@ class Writer(Rival):
 
     def read_both(self, paths):
         is_local = self.random.random() < 0.3
-        target = f"/v1/reads?consistency={'local' if is_local else 'linearizable'}"
+        target = "/v1/reads?consistency=local" if is_local else "/v1/reads"
         body = {"operations": [{"op": "get", "path": path} for path in paths]}
         answer, call, member = self.ask("post", target, body)
         if answer is not None and answer.status == 200:
@@ -330,7 +330,7 @@ class Registrar(InSession):
     def look(self):
         """What it has written last is there: nobody else writes it, and the session lives."""
         path = self.random.choice(self.paths)
-        answer, _, _ = self.ask_in_session("get", znode(path, consistency="linearizable"))
+        answer, _, _ = self.ask_in_session("get", znode(path))
         if answer is None or self.session is None or path not in self._told:
             return
         if answer.status == 404:
@@ -345,7 +345,7 @@ class Registrar(InSession):
         self.session = None
         if answer is not None and answer.status == 204:
             self.journal.count("sessions that were closed")
-            answer, _, _ = self.ask("get", znode(self.paths[0], consistency="linearizable"))
+            answer, _, _ = self.ask("get", znode(self.paths[0]))
             assert answer is None or answer.status in (404, 503), answer
 
 
