@@ -26,8 +26,7 @@ import Testing
 
     @Test(
         arguments: [
-            ("", [], 503), ("", [0], 200), ("&consistency=local", [], 200),
-            ("&consistency=linearizable", [0], 503), ("&consistency=linearizable", [0, 0], 200),
+            ("", [0], 503), ("", [0, 0], 200), ("&consistency=local", [], 200),
         ] as [(String, [Int], Int)])
     func `the end of a wait needs its own confirmation`(
         query: String, confirmations: [Int], status: Int
@@ -38,7 +37,9 @@ import Testing
             let queued = await lone.send(.post, "/v1/locks/l", "", [try await lone.session()])
             let entry = try #require(queued.headers["Location"])
             let gateway = lone.cutOff(confirmations: confirmations)
-            #expect(await gateway.send(.get, entry, [], []).json["position"] == .integer(1))
+            #expect(
+                await gateway.send(.get, entry + "?consistency=local", [], []).json["position"]
+                    == .integer(1))
             async let turn = gateway.send(.get, entry + "?wait=60s" + query, [], [])
             try await lone.waitForWaits(1)
             _ = await lone.send(.delete, try #require(held.headers["Location"]), "", [holder])
@@ -47,7 +48,7 @@ import Testing
     }
 
     @Test(arguments: ["/v1/locks/l", "/v1/elections/l"])
-    func `the queue needs a confirmation only for its holder`(queue: String) async throws {
+    func `an old queue needs a confirmation only for its holder`(queue: String) async throws {
         try await LoneGateway.run { lone in
             let holder = try await lone.session()
             let waiter = try await lone.session()
@@ -56,11 +57,13 @@ import Testing
             let known = ("If-None-Match", try #require(await lone.get(queue).headers["ETag"]))
             #expect(await lone.get(queue, [holder]).status == 200)
             #expect(await lone.get(queue, [holder, known]).status == 304)
-            let gateway = lone.cutOff(confirmations: [])
-            #expect(await gateway.send(.get, queue, [], []).status == 200)
-            #expect(await gateway.send(.get, queue, [], [waiter]).status == 200)
-            #expect(await gateway.send(.get, queue, [], [holder]).status == 503)
-            #expect(await gateway.send(.get, queue, [], [holder, known]).status == 503)
+            let gateway = lone.cutOff(confirmations: [0])
+            let old = queue + "?maxStale=1h"
+            #expect(await gateway.send(.get, old, [], []).status == 200)
+            #expect(await gateway.send(.get, old, [], [waiter]).status == 200)
+            #expect(await gateway.send(.get, old, [], [holder]).status == 503)
+            #expect(await gateway.send(.get, old, [], [holder, known]).status == 503)
+            #expect(await gateway.send(.get, queue, [], []).status == 503)
             #expect(
                 await gateway.send(.get, queue + "?consistency=local", [], [holder]).status == 200)
         }

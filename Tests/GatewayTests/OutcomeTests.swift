@@ -55,8 +55,10 @@ import Zab
     }
 
     @Test func `nothing is read before the first synchronization after a start`() async {
-        let node = ScriptedNode(role: .looking, hasServed: false)
-        for target in ["/v1/znodes/", "/v1/children/", "/v1/acl/"] {
+        let node = ScriptedNode(role: .looking, hasServed: false, read: .unavailable)
+        for target in ["/v1/znodes/", "/v1/children/", "/v1/acl/"].flatMap({
+            [$0, $0 + "?consistency=local"]
+        }) {
             let answer = await gateway(node).send(.get, target)
             #expect(answer.status == 503)
             #expect(answer.code == "electing")
@@ -69,7 +71,32 @@ import Zab
         let answer = await gateway(node).send(.get, "/v1/znodes/?consistency=linearizable")
         #expect(answer.status == 503)
         #expect(answer.code == "no-quorum")
-        #expect(await gateway(node).send(.get, "/v1/znodes/").status == 200)
+        #expect(await gateway(node).send(.get, "/v1/znodes/").status == 503)
+        #expect(await gateway(node).send(.get, "/v1/znodes/?consistency=local").status == 200)
+    }
+
+    /// The scripted node would confirm, so a refusal shows that the read has not waited for that.
+    @Test(
+        arguments: ["/v1/znodes/", "/v1/children/", "/v1/sessions", "/v1/events?path=/"],
+        [(3_499, false, 200), (3_500, false, 503), (60_000, true, 200)])
+    func `a read waits for a leader for 3.5 s, and the only voter needs none`(
+        target: String, row: (milliseconds: Int, isOnlyVoter: Bool, status: Int)
+    ) async {
+        let node = ScriptedNode(
+            role: .looking, read: row.isOnlyVoter ? .unavailable : .ready,
+            leaderlessFor: .milliseconds(row.milliseconds), isOnlyVoter: row.isOnlyVoter)
+        #expect(await gateway(node).send(.get, target).status == row.status)
+    }
+
+    @Test(arguments: [
+        ("0", 200), ("0000000000000000.0000000000000000.7", 200), ("0000000100000001", 503),
+        ("0000000000000000.0000000100000001.0", 503), ("d0123456789abcdef", 503),
+    ])
+    func `a local poll gets no state that may be older than its tag`(tag: String, status: Int) async
+    {
+        let answer = await gateway(ScriptedNode(read: .unavailable)).send(
+            .get, "/v1/znodes/?consistency=local&wait=1s", [], [("If-None-Match", "\"\(tag)\"")])
+        #expect(answer.status == status)
     }
 
     @Test(arguments: [

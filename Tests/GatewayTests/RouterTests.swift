@@ -95,7 +95,7 @@ import Testing
         #expect(problem { try match(.put, "/v1/znodes/a", key) } == nil)
         #expect(problem { try match(.post, "/v1/transactions", key) } == nil)
         for name in ["Idempotency-Key", "aviary-fence"] {
-            #expect(problem { try match(.put, "/v1/acl/a", (name, "k")) } == .badRequest)
+            #expect(problem { try match(.put, "/v1/public/a", (name, "k")) } == .badRequest)
             #expect(problem { try match(.get, "/v1/znodes/a", (name, "k")) } == .badRequest)
         }
     }
@@ -119,7 +119,10 @@ import Testing
             try ReadOptions(
                 headers: .init(zxid.map { [("Aviary-Min-Zxid", $0)] } ?? []), query: query(text))
         }
-        #expect(try options("").consistency == .local)
+        #expect(try options("").consistency == .linearizable)
+        #expect(try options("", "0x5").consistency == .linearizable)
+        #expect(try options("maxStale=2s").consistency == .local)
+        #expect(try options("consistency=local").acceptsAnyAge)
         #expect(try options("").minimum == nil)
         #expect(try options("consistency=linearizable").consistency == .linearizable)
         #expect(try options("", "0x5").minimum == Zxid(rawValue: 5))

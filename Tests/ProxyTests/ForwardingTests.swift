@@ -90,7 +90,7 @@ import Testing
         let request = try forwarding("GET /v1/znodes/a?raw&wait=30s&until=deleted").request
         #expect(request.waitingForRest(now: start).target == request.target)
         let repeated = request.waitingForRest(now: start + .seconds(12))
-        #expect(repeated.target == "/v1/znodes/a?raw&until=deleted")
+        #expect(repeated.target == "/v1/znodes/a?raw&until=deleted&consistency=linearizable")
         #expect(repeated.headers["Prefer"] == "wait=18000ms")
         #expect(request.waitingForRest(now: start + .seconds(31)).headers["Prefer"] == "wait=1ms")
     }
@@ -112,7 +112,9 @@ import Testing
 
     @Test func `the client's timeout becomes a header, which an attempt can shorten`() throws {
         let request = try forwarding("GET /v1/znodes/a?raw&timeout=2s").request
-        #expect(request.target == "/v1/znodes/a?raw" && request.headers["Request-Timeout"] == "2s")
+        #expect(
+            request.target == "/v1/znodes/a?raw&consistency=linearizable"
+                && request.headers["Request-Timeout"] == "2s")
         #expect(try forwarding("POST /v1/sessions?timeout=2s").request.target.contains("timeout"))
     }
 

@@ -20,7 +20,10 @@ extension WrappedNode {
     var digests: [Zxid: UInt64] { node.digests }
     var waits: WaitService { node.waits }
     var sessionUses: SessionRenewer { node.sessionUses }
-    var roleSummary: RoleSummary { node.roleSummary }
+    /// It plays one of several voters.
+    var roleSummary: RoleSummary {
+        RoleSummary(role: node.roleSummary.role, hasServed: node.roleSummary.hasServed)
+    }
     var leaderlessFor: Duration? { node.leaderlessFor }
     var status: NodeStatus { node.status }
 

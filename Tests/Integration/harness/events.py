@@ -291,7 +291,7 @@ class LineFollower(Follower):
                 return self.refused(member, stream.answer())
             for entry in stream.objects():
                 if "end" in entry:
-                    assert entry["end"] in ("caught-up", "wait", "stopping"), entry
+                    assert entry["end"] in ("caught-up", "wait", "stopping", "electing"), entry
                     self.cursor = entry["next"]
                     return
                 self.cursor = entry.pop("cursor")
