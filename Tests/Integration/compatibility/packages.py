@@ -20,6 +20,7 @@ COMMITS = {
     "0.5.0": "38845cf0",
     "0.6.0": "146a9b74",
     "0.7.0": "7995897a",
+    "0.8.0": "97195da0",
 }
 CONFIGURATION = "/etc/aviary/aviary.cfg"
 
