@@ -72,7 +72,7 @@ let package = Package(
         .target(name: "ZnodeTree", dependencies: ["Jute"], swiftSettings: inlined),
         // Drives protocol and state: requests in, transactions out. Knows no socket and no file.
         .target(
-            name: "Replica", dependencies: ["Jute", "Zab", "ZnodeTree", deque, heap],
+            name: "Replica", dependencies: ["JSON", "Jute", "Zab", "ZnodeTree", deque, heap],
             swiftSettings: inlined),
 
         // ZooKeeper's client protocol: packets, their order, watches, authentication.

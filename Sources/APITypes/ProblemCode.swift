@@ -328,8 +328,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let hasOwnValue = ProblemCode(
         "has-own-value", 409, "Folder has a value",
         """
-        A folder cannot have both a value of its own and a note about exact values or escaped names. Move the \
-        folder's value into a child, or do without those values and names.
+        A folder cannot have both a value of its own and a note about the types and names of its keys. \
+        Put the folder's value into a child.
         """)
     package static let accessNotReplicated = ProblemCode(
         "access-not-replicated", 409, "Access is not replicated",

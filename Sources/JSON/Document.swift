@@ -15,13 +15,11 @@ package struct Document: Equatable, Sendable {
         }
     }
 
-    /// How the values of znodes and those of JSON stand for each other: the parameter `values`.
+    /// How a read shows the values: the parameter `values`.
     package enum Values: String, CaseIterable, Sendable {
-        /// Every value is a string.
+        /// Every value is a string. No write has this form.
         case text
-        /// The text of a number, a boolean or an array is no string.
-        case json
-        /// Like `json`, and notes keep what the text cannot say.
+        /// Every value has the type with which it was written.
         case exact
     }
 
@@ -60,22 +58,21 @@ package struct Document: Equatable, Sendable {
         self.children = children.sorted { $0.name.precede($1.name) }
     }
 
-    /// With `isExact`, `/base64` is an ordinary name, unless it stands for bytes that are not UTF-8.
-    package init(json text: [UInt8], isExact: Bool = false) throws(JSONError) {
-        try self.init(
-            JSONParser.parseDocument(text, maxMembers: 3 * Self.maxZnodes), isExact, level: 0)
+    /// `/base64` is an ordinary name, unless it stands for bytes that are not UTF-8.
+    package init(json text: [UInt8]) throws(JSONError) {
+        try self.init(JSONParser.parseDocument(text, maxMembers: 3 * Self.maxZnodes), level: 0)
         guard isObject else {
             throw JSONError(
                 description: #"it must be an object, with its own value in the member ".""#)
         }
     }
 
-    private init(_ json: JSONValue, _ isExact: Bool, level: Int) throws(JSONError) {
+    private init(_ json: JSONValue, level: Int) throws(JSONError) {
         switch json {
         case .string(let text): self.init(text)
         case .number(let text): self.init(Array(text.utf8), kind: .literal)
         case .object(let object):
-            if let bytes = try Self.bytes(in: object, isExact), level > 0 || !isExact {
+            if level > 0, let bytes = Self.bytes(in: object) {
                 self.init(bytes)
                 return
             }
@@ -84,10 +81,9 @@ package struct Document: Equatable, Sendable {
                     Child(
                         member.key,
                         member.value == .null
-                            ? nil : try Document(member.value, isExact, level: level + 1))
+                            ? nil : try Document(member.value, level: level + 1))
                 })
-            guard level < Self.maxDepth || children.allSatisfy({ $0.content == nil && !isExact })
-            else {
+            guard level < Self.maxDepth || children.isEmpty else {
                 throw JSONError(
                     description: "it has more than \(Self.maxDepth) levels", isLimit: true)
             }
@@ -112,19 +108,10 @@ package struct Document: Equatable, Sendable {
     }
 
     /// Nil for an ordinary object.
-    private static func bytes(in object: JSONObject, _ isExact: Bool) throws(JSONError) -> [UInt8]?
-    {
-        var bytes: [UInt8]?
-        switch object["/base64"] {
-        case nil: return nil
-        case .string(let digits) where object.members.count == 1: bytes = Base64.decode(digits)
-        default: break
-        }
-        if isExact { return bytes?.withUnsafeBufferPointer(isValidUTF8) == false ? bytes : nil }
-        guard let bytes else {
-            throw JSONError(
-                description: #"a value must be text, or {"/base64":"…"} with padded Base64"#)
-        }
+    private static func bytes(in object: JSONObject) -> [UInt8]? {
+        guard object.members.count == 1, case .string(let digits) = object["/base64"],
+            let bytes = Base64.decode(digits), !bytes.withUnsafeBufferPointer(isValidUTF8)
+        else { return nil }
         return bytes
     }
 

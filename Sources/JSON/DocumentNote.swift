@@ -2,7 +2,7 @@ import Jute
 
 /// What the names and texts of a folder's children cannot say. It is stored as the folder's own value:
 ///
-///     {"/note":{"a%2Fb":"escaped","limits":"object","pin":"string"}}
+///     {"/note":{".":"object","a%2Fb":"escaped","limits":"object","pin":"string"}}
 ///
 /// - Source: docs/internals/requests.md, "Notes".
 package struct DocumentNote: Equatable, Sendable {
@@ -36,9 +36,11 @@ package struct DocumentNote: Equatable, Sendable {
             Entry(type: text.flatMap { type?.fits($0) } == true ? type : nil, isEscaped: isEscaped)
         }
 
-        /// The JSON type with which an exact read shows a leaf.
-        package func typeName(of text: [UInt8]) -> String {
+        /// The JSON type with which a read shows a leaf. `isEmptied` says that it has lost its last child
+        /// after its value was written.
+        package func typeName(of text: [UInt8], isEmptied: Bool = false) -> String {
             if let type, type.fits(text) { return type.rawValue }
+            if text.isEmpty ? isEmptied : DocumentNote(text) != nil { return "object" }
             guard JSONParser.isLiteral(text) else { return "string" }
             return text[0] == UInt8(ascii: "[")
                 ? "list" : text[0] > UInt8(ascii: "9") ? "boolean" : "number"
@@ -133,6 +135,19 @@ package struct DocumentNote: Equatable, Sendable {
 
     package var isEmpty: Bool { items.allSatisfy { $0.entry == Entry() } }
 
+    /// Whether the folder is the top of a document. No child has the name of this entry.
+    package var isMarked: Bool {
+        get { self[Document.ownName].type == .object }
+        set { self[Document.ownName] = Entry(type: newValue ? .object : nil) }
+    }
+
+    /// Whether it says anything about a child.
+    package var hasKeys: Bool {
+        items.contains {
+            $0.entry != Entry() && !nameBytes[$0.name].elementsEqual(Document.ownName)
+        }
+    }
+
     package static func == (one: Self, other: Self) -> Bool { one.data == other.data }
 
     package subscript(name: [UInt8]) -> Entry {
@@ -160,7 +175,7 @@ package struct DocumentNote: Equatable, Sendable {
         }
     }
 
-    /// The names whose entries differ, in order.
+    /// The names of the children whose entries differ, in order.
     package func differences(from other: DocumentNote) -> [[UInt8]] {
         var found: [[UInt8]] = []
         var theirs = other.items[...]
@@ -179,7 +194,8 @@ package struct DocumentNote: Equatable, Sendable {
             }
             if entry != item.entry { found.append(Array(name)) }
         }
-        return found + theirs.filter { $0.entry != Entry() }.map { Array(other.nameBytes[$0.name]) }
+        found += theirs.filter { $0.entry != Entry() }.map { Array(other.nameBytes[$0.name]) }
+        return found.filter { $0 != Document.ownName }
     }
 
     package var data: [UInt8] {

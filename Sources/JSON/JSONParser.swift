@@ -49,7 +49,7 @@ package struct JSONParser {
         return (try? parser.value(level: 0)) != nil && parser.index == text.count
     }
 
-    private static func beginsLiteral(_ byte: UInt8) -> Bool {
+    package static func beginsLiteral(_ byte: UInt8) -> Bool {
         "0123456789-[tf".utf8.contains(byte)
     }
 

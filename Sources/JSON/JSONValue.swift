@@ -89,6 +89,27 @@ extension JSONValue {
         return first.sorted == second.sorted
     }
 
+    /// Whether two literals would be equal for a program that keeps its numbers as doubles.
+    @export(interface)
+    package static func areEqualAsDoubles(_ one: [UInt8], _ other: [UInt8]) -> Bool {
+        func rounded(_ value: JSONValue) -> JSONValue {
+            switch value {
+            case .integer(let number): .number("\(Double(number) + 0)")
+            case .number(let text): .number(Double(text).map { "\($0 + 0)" } ?? text)
+            case .array(let items): .array(items.map(rounded))
+            case .object(let object):
+                .object(
+                    JSONObject(object.members.map { .init(key: $0.key, value: rounded($0.value)) }))
+            default: value
+            }
+        }
+        // Text that is no JSON has no numbers.
+        guard one.count(where: ",[{".utf8.contains) <= other.count,
+            let first = try? JSONParser.parse(one), let second = try? JSONParser.parse(other)
+        else { return false }
+        return rounded(first).sorted == rounded(second).sorted
+    }
+
     /// The same value, with the members of each object in the order of their names.
     package var sorted: JSONValue {
         switch self {

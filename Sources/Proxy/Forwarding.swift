@@ -56,7 +56,7 @@ struct Forwarding: Sendable {
 
     /// `timeout` applies unless the client states its own.
     init(
-        _ head: HTTPRequestHead, _ route: RouteSummary, timeout: Duration,
+        _ head: HTTPRequestHead, _ route: RouteSummary, body: [UInt8] = [], timeout: Duration,
         now: ContinuousClock.Instant
     )
         throws(Problem)
@@ -71,6 +71,14 @@ struct Forwarding: Sendable {
         worksWithoutLogin = route.isImpersonal
         if Self.lacksConsistency(route, query) {
             request = request.with(parameter: "consistency", "linearizable")
+        }
+        // A node of 0.8 would read and write text. But only without the parameter does a newer node refuse
+        // the form in which `aviary apply` of 0.8 sends its values.
+        if route.address == "/v1/documents/{path}", head.method != .options,
+            !query.contains("values"),
+            body.firstRange(of: #":{".":"#.utf8) == nil
+        {
+            request = request.with(parameter: "values", "exact")
         }
         // A node prefers the parameter to the header. It explains why a new session has none.
         if let stated = try query.text("timeout"), route.address != "/v1/sessions" {

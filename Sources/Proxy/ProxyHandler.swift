@@ -50,7 +50,8 @@ final class ProxyHandler: HTTPHandler {
         let forwarding: Forwarding
         do {
             try Forwarding.check(request.head, route, members: relay.anonymous.endpoints)
-            forwarding = try Forwarding(request.head, route, timeout: timeout, now: .now)
+            forwarding = try Forwarding(
+                request.head, route, body: request.body, timeout: timeout, now: .now)
         } catch {
             return error.response()
         }

@@ -17,20 +17,20 @@ package struct DocumentChange: Sendable {
     package var ifMatch: EntityTagCondition?
     var mustBeMissing: Bool
     var isDryRun: Bool
-    var values: Document.Values
-    /// False for an exact patch with `prune=false`.
+    /// False for a patch with `prune=false`.
     var mayDelete: Bool
-    /// They must all understand a note before one is written.
-    package var otherMembers: [PeerID]
+    /// Whether the request says `values=exact`. Otherwise, two forms are refused that programs send by
+    /// accident; see `DocumentPlanner.refuseAccidents`.
+    var statesExact: Bool
     /// Gives the tag of the present document. Its writer has usually just read it, so a cache has it.
-    var render: @Sendable (ZnodePath, DataTree) -> RenderedDocument?
+    var render: @Sendable (ZnodePath, DataTree, Document.Values) -> RenderedDocument?
 
     package init(
         path: ZnodePath, document: Document, merges: Bool, acl: [ACL]? = nil,
         ifMatch: EntityTagCondition? = nil, mustBeMissing: Bool = false, isDryRun: Bool = false,
-        values: Document.Values = .text, mayDelete: Bool = true, otherMembers: [PeerID] = [],
-        render: @escaping @Sendable (ZnodePath, DataTree) -> RenderedDocument? = {
-            RenderedDocument($0, in: $1)
+        mayDelete: Bool = true, statesExact: Bool = true,
+        render: @escaping @Sendable (ZnodePath, DataTree, Document.Values) -> RenderedDocument? = {
+            RenderedDocument($0, in: $1, $2)
         }
     ) {
         self.path = path
@@ -40,26 +40,26 @@ package struct DocumentChange: Sendable {
         self.ifMatch = ifMatch
         self.mustBeMissing = mustBeMissing
         self.isDryRun = isDryRun
-        self.values = values
         self.mayDelete = mayDelete
-        self.otherMembers = otherMembers
+        self.statesExact = statesExact
         self.render = render
     }
 
     /// Whether `null` is a value, and not the absence of one.
-    var storesNull: Bool { values == .exact && !(merges && mayDelete) }
+    var storesNull: Bool { !(merges && mayDelete) }
 
     /// The tags in `If-Match`, if they approve plans and not states of the document.
     private var approvedPlans: [EntityTag]? {
         if case .tags(let tags) = ifMatch, tags.contains(where: \.isOfPlan) { tags } else { nil }
     }
 
+    /// Whether `If-Match` names a state of the document.
+    var comparesState: Bool { ifMatch != nil && ifMatch != .any && approvedPlans == nil }
+
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
-        let comparesState = ifMatch != nil && ifMatch != .any && approvedPlans == nil
-        try checkCondition(basis, comparesState: comparesState)
+        try checkCondition(basis)
         let planner = try DocumentPlanner(self, basis)
         var edit = planner.edit
-        if edit.addsToNote { try basis.tree.requireUpgraded(otherMembers) }
         if basis.tree.hasQuotas { edit.moveShrinkingOperationsFirst() }
         if approvedPlans?.contains(edit.planTag) == false {
             throw Problem(
@@ -89,20 +89,27 @@ package struct DocumentChange: Sendable {
 
     /// Nil if the document is too large, or has a hidden part, which its tag would help to guess.
     private func readableTag(_ basis: PlanningContext) -> EntityTag? {
-        guard let present = render(path, basis.tree) else { return .missing }
+        guard let present = render(path, basis.tree, .exact) else { return .missing }
         let survey = present.survey
         return survey.isWithinLimits && survey.acls.allSatisfy(basis.credentials.mayRead)
             ? present.tag : nil
     }
 
-    private func checkCondition(_ basis: PlanningContext, comparesState: Bool) throws(Problem) {
+    private func checkCondition(_ basis: PlanningContext) throws(Problem) {
         let exists = basis.tree.find(path) != nil
         let isExpected = exists ? !mustBeMissing : ifMatch != .any
         if isExpected, !comparesState { return }
-        let present = render(path, basis.tree)
-        try present?.survey.requireDocument(for: basis.credentials)
-        let tag = present?.tag ?? .missing
-        if isExpected, case .tags(let tags) = ifMatch, tags.contains(tag) { return }
+        var tags: [EntityTag] = []
+        if case .tags(let stated) = ifMatch { tags = stated }
+        // A tag of either view names a state.
+        let views = Document.Values.allCases.filter { tags.map(\.documentView).contains($0) }
+        var tag = EntityTag.missing
+        for view in views.isEmpty ? [.exact] : views {
+            let present = render(path, basis.tree, view)
+            try present?.survey.requireDocument(for: basis.credentials)
+            tag = present?.tag ?? .missing
+            if isExpected, tags.contains(tag) { return }
+        }
         throw Problem(
             .preconditionFailed,
             "The document "

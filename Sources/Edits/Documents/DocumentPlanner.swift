@@ -43,13 +43,12 @@ struct DocumentPlanner {
         try edit.add(notes)
     }
 
-    /// An exact write that leaves its top without children gives it its type in the enclosing document.
+    /// A write that leaves its top without children gives it its type in the enclosing document.
     /// The write must not fail for a folder that it does not name, so it does that only where it can.
     private func noteOfTop(as shape: ZnodeShape) -> KeyNotes {
         var notes = KeyNotes(tree)
-        guard change.values == .exact, case .leaf(let text) = shape, !edit.operations.isEmpty,
-            let folder = top.parent, !folder.isRoot, tree.find(folder) != nil,
-            tree.membersNotKnownAsAviary(among: change.otherMembers).isEmpty
+        guard case .leaf(let text) = shape, !edit.operations.isEmpty, let folder = top.parent,
+            !folder.isRoot, tree.find(folder) != nil
         else { return notes }
         if text.isEmpty { notes.depend(on: folder) }
         guard notes.refusal(toNoteIn: folder, for: edit.basis.credentials) == nil else {
@@ -59,6 +58,42 @@ struct DocumentPlanner {
         entry.type = text.isEmpty ? .object : nil
         notes.set(entry, of: top)
         return notes
+    }
+
+    /// Whether a write that changes something can mark its top as that of a document.
+    private var mayMarkTop: Bool {
+        guard !change.path.isRoot else { return false }
+        return tree.find(change.path).map { !tree.isEphemeral($0) } != false
+            && KeyNotes(tree).refusal(toNoteIn: change.path, for: edit.basis.credentials) == nil
+    }
+
+    /// Refuses what a program has probably not meant, unless the request says `values=exact`.
+    private func refuseAccidents(
+        _ wanted: Document, _ plan: NotePlan, at path: ZnodePath, replacing present: [UInt8]
+    ) throws(Problem) {
+        guard !change.statesExact else { return }
+        // `aviary apply` of 0.8 writes each plain value in this form.
+        if plan.addsDotChild, wanted.children.isEmpty, path != change.path {
+            throw Problem(
+                .badRequest,
+                """
+                An object whose only member is "." is ambiguous: it can mean a plain value. Send the \
+                value itself, or add values=exact to store the object. If `aviary apply` has sent \
+                this, upgrade it.
+                """, path: path)
+        }
+        // Most parsers of JSON turn 1.10 into 1.1, and round long numbers.
+        if change.comparesState, !change.merges, wanted.kind == .literal, let value = wanted.value,
+            value != present, !JSONValue.areEqualArrays(value, present),
+            JSONValue.areEqualAsDoubles(present, value)
+        {
+            throw Problem(
+                .badRequest,
+                """
+                This write would only round a number or spell it differently, as a parser of JSON \
+                does by itself. Keep the number's text, or add values=exact if you mean the change.
+                """, path: path)
+        }
     }
 
     private func checkSize(_ path: ZnodePath, data: [UInt8], acl: [ACL]?) throws(Problem) {
@@ -82,35 +117,35 @@ struct DocumentPlanner {
             ZnodePath.isValidName(only.name), tree.find(top.appending(only.name)) != nil,
             let folder = tree.find(top), tree.note(of: folder)?[only.name] ?? .init() == .init()
         else { return nil }
-        let staysFolder = only.content?.children.contains { $0.content != nil } == true
-        return change.values != .exact || staysFolder ? only : nil
+        if top == change.path, tree.note(of: folder)?.isMarked != true, mayMarkTop { return nil }
+        return only.content?.children.contains { $0.content != nil } == true ? only : nil
     }
 
     // MARK: Existing znodes
 
-    /// `hasType` says whether the parent's note has a type for the znode.
+    /// `noted` is the znode's type in its parent's note.
     private mutating func reconcile(
-        _ znode: ZnodeID, at path: ZnodePath, to wanted: Document?, hasType: Bool = false
+        _ znode: ZnodeID, at path: ZnodePath, to wanted: Document?,
+        noted: DocumentNote.LeafType? = nil
     ) throws(Problem) -> ZnodeShape {
         guard let wanted else { return try remove(znode) }
         let (stat, old, place) = (
             try readableStat(znode), tree.note(of: znode), edit.operations.count
         )
         let keepsRest = change.merges && wanted.isObject
-        let hasValue =
-            old == nil && stat.dataLength > 0 && (stat.numChildren > 0 || path == change.path)
+        let (present, hasKeys) = (tree.data(of: znode) ?? [], tree.hasKeys(znode))
+        let hasValue = old == nil && stat.dataLength > 0 && (hasKeys || path == change.path)
         var plan = try NotePlan(
             wanted: wanted, at: path, old: old, hasValue: hasValue, change: change, tree: tree)
+        try refuseAccidents(wanted, plan, at: path, replacing: present)
         var condition = Condition.mzxid([stat.mzxid])
-        var childCount = Int(stat.numChildren)
+        var childCount = hasKeys ? Int(stat.numChildren) : 0
         if !keepsRest {
             condition.pzxid = stat.pzxid
-            childCount -= try removeUnlistedChildren(of: znode, &plan)
-        } else if plan.value == nil, path == change.path {
-            if change.values != .exact, old == nil, !plan.children.contains(where: \.isEscaped) {
-                condition = .sameZnode(as: stat)
-            }
-        } else if plan.value == nil, old == nil, stat.dataLength > 0, !requireSomeChild(of: znode) {
+            childCount = try removeUnlistedChildren(of: znode, &plan)
+        } else if plan.value == nil, path != change.path, old == nil, stat.dataLength > 0,
+            !requireSomeChild(of: znode)
+        {
             condition.pzxid = stat.pzxid
         }
         if plan.dependsOnAllNames { condition.pzxid = stat.pzxid }
@@ -120,7 +155,7 @@ struct DocumentPlanner {
             var shape = ZnodeShape.missing
             if let existing = tree.find(below) {
                 shape = try reconcile(
-                    existing, at: below, to: content, hasType: old?[name].type != nil)
+                    existing, at: below, to: content, noted: old?[name].type)
                 if shape == .missing { childCount -= 1 }
             } else if let content {
                 plan.forget(name)
@@ -137,39 +172,53 @@ struct DocumentPlanner {
         }
         // Notes differ for a folder and a leaf, and here the other children decide which one results.
         // A top without children and note reads as an object already, so a new child changes nothing.
-        let concernsNote = change.values == .exact || old != nil || hasType
-        let isEmptyTop = path == change.path && stat.numChildren == 0 && old == nil
-        if concernsNote, !isEmptyTop, !keepsNamedChild, condition.pzxid == nil,
+        let isEmptyTop = path == change.path && !hasKeys && old == nil
+        if !isEmptyTop, !keepsNamedChild, condition.pzxid == nil,
             !requireSomeChild(of: znode, besides: Set(plan.children.map(\.znode)))
         {
             condition.pzxid = stat.pzxid
         }
         // A folder keeps its value. A leaf is no object, so a merge replaces its value.
-        let present = tree.data(of: znode) ?? []
         var own = plan.value ?? (keepsRest && hasValue ? present : [])
         if plan.value?.isEmpty == false { try requireACL(of: znode, at: path) }
         if wanted.kind == .literal, own != present, JSONValue.areEqualArrays(own, present) {
             own = present
         }
-        let data = try plan.data(own: own, hasChildren: childCount > 0, isObject: wanted.isObject)
-        if data != present { try set(znode, at: path, to: data, before: place) }
+        var data = try plan.data(own: own, hasChildren: childCount > 0, isObject: wanted.isObject)
+        // A write that only deletes must also work on a full disk, so it adds no mark.
+        if path == change.path, own.isEmpty,
+            old?.isMarked == true
+                || (data != present || edit.operations[place...].contains(where: \.grows))
+                    && mayMarkTop
+        {
+            data = NotePlan.marked(data)
+        }
+        // Only a write of the znode itself turns an emptied folder into an empty text.
+        let isEmptied = childCount == 0 && data.isEmpty && (hasKeys || stat.pzxid > stat.mzxid)
+        if data != present || isEmptied && !wanted.isObject && wanted.kind == .string {
+            try set(znode, at: path, to: data, before: place)
+        }
         if change.merges { edit.require(condition, of: path) }
-        return childCount > 0 || data != own ? .folder : .leaf(own)
+        let staysObject =
+            wanted.isObject && edit.operations.count == place && stat.isOfEmptiedFolder
+            && noted?.fits([]) != true
+        return childCount > 0 || data != own || staysObject ? .folder : .leaf(own)
     }
 
     /// Deletes the children that the document lacks.
     ///
-    /// - Returns: How many are gone.
+    /// - Returns: How many keys are left.
     private mutating func removeUnlistedChildren(of znode: ZnodeID, _ plan: inout NotePlan)
         throws(Problem)
         -> Int
     {
         let wanted = Set(plan.children.filter { $0.content != nil }.map(\.znode))
-        var count = 0
-        for child in try children(of: znode) where !wanted.contains(tree.name(of: child)) {
+        let keys = try children(of: znode)
+        var count = keys.count
+        for child in keys where !wanted.contains(tree.name(of: child)) {
             guard try remove(child) == .missing else { continue }
             plan.forget(tree.name(of: child))
-            count += 1
+            count -= 1
         }
         return count
     }
@@ -250,7 +299,7 @@ struct DocumentPlanner {
     private mutating func children(of znode: ZnodeID) throws(Problem) -> [ZnodeID] {
         try chargeWork(64 * Int(tree.stat(of: znode).numChildren))
         var found: [ZnodeID] = []
-        tree.forEachNonSystemChild(of: znode) { child in
+        tree.forEachKey(of: znode) { child in
             found.append(child)
             return true
         }
@@ -280,13 +329,15 @@ struct DocumentPlanner {
         let (acl, place) = (change.acl ?? inherited, edit.operations.count)
         var plan = try NotePlan(
             wanted: document, at: path, old: nil, hasValue: false, change: change, tree: tree)
+        try refuseAccidents(document, plan, at: path, replacing: [])
         for case (let name, let isEscaped, let content?) in plan.children {
             let shape = try create(content, at: self.path(of: name, in: path), acl)
             plan.record(name, isEscaped: isEscaped, content, as: shape, isTouched: true)
         }
         let hasChildren = edit.operations.count > place
-        let data = try plan.data(
+        var data = try plan.data(
             own: plan.value ?? [], hasChildren: hasChildren, isObject: document.isObject)
+        if path == change.path, plan.value?.isEmpty != false { data = NotePlan.marked(data) }
         try checkSize(path, data: data, acl: acl)
         try edit.add(.create(CreateOperation(path: path, data: data, acl: acl)), before: place)
         return hasChildren ? .folder : .leaf(data)
@@ -327,7 +378,7 @@ extension Condition {
 extension DataTree {
     func firstChild(of znode: ZnodeID, besides names: Set<[UInt8]> = []) -> ZnodeID? {
         var first: ZnodeID?
-        forEachNonSystemChild(of: znode) { child in
+        forEachKey(of: znode) { child in
             if !names.contains(name(of: child)) { first = child }
             return first == nil
         }

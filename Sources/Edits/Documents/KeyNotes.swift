@@ -137,13 +137,20 @@ package struct KeyNotes {
             ?? storedNote(of: folder).key(of: Array(key.name))
     }
 
-    /// Adds to the preview of a key its path with real names, and the change of its type by `text`.
-    mutating func describe(_ key: ZnodePath, becoming text: [UInt8]?, to json: inout JSONWriter) {
+    /// Adds to the preview of a key its path with real names, and the change of its type.
+    mutating func describe(_ key: ZnodePath, becoming shape: ZnodeShape, to json: inout JSONWriter)
+    {
         json.previewLabel(of: key) { realName(of: $0) }
-        guard let text, let old = tree.leafText(at: key), let folder = key.parent else { return }
-        json.previewTypes(
-            old: storedNote(of: folder)[Array(key.name)].typeName(of: old),
-            new: entry(of: key).typeName(of: text))
+        guard shape != .missing, let stat = tree.stat(of: key), let folder = key.parent else {
+            return
+        }
+        var (old, new) = ("object", "object")
+        if let text = tree.leafText(at: key) {
+            old = storedNote(of: folder)[Array(key.name)].typeName(
+                of: text, isEmptied: stat.isOfEmptiedFolder)
+        }
+        if case .leaf(let text) = shape { new = entry(of: key).typeName(of: text) }
+        json.previewTypes(old: old, new: new)
     }
 }
 

@@ -22,8 +22,9 @@ struct NotePlan {
     private(set) var note: DocumentNote
     /// See `FolderNames.dependsOnAllNames`.
     private(set) var dependsOnAllNames: Bool = false
+    /// Whether the member `.` becomes a new child, because it cannot be the znode's own value.
+    private(set) var addsDotChild: Bool = false
     private let old: DocumentNote
-    private let isExact: Bool
     private let isTop: Bool
     private let path: ZnodePath
 
@@ -37,7 +38,6 @@ struct NotePlan {
         self.old = old ?? DocumentNote()
         note = old ?? DocumentNote()
         self.path = path
-        isExact = change.values == .exact
         value = wanted.value
         isTop = path == change.path
         guard wanted.isObject else { return }
@@ -48,12 +48,13 @@ struct NotePlan {
             $0.content != nil && !ZnodePath.isValidName($0.name)
         }
         // An own value would be in the way of a note, and without children it would come back as a leaf.
-        let fitsExactly = old == nil && wanted.ownValueRoundTrips(isTop: isTop)
+        let fitsExactly = old?.hasKeys != true && wanted.ownValueRoundTrips(isTop: isTop)
         let isDotChild =
             !hasValue
-            && (isExact && !fitsExactly || needsNote || names.hasEscaped(Document.ownName))
+            && (!fitsExactly || needsNote || names.hasEscaped(Document.ownName))
+        addsDotChild = isDotChild && value != nil && !names.hasEscaped(Document.ownName)
         if isDotChild { value = nil }
-        if isExact, let value, Document(value, kind: wanted.kind).notedType != nil || value.isEmpty,
+        if let value, Document(value, kind: wanted.kind).notedType != nil || value.isEmpty,
             wanted.kind != .null || change.storesNull
         {
             throw conflict
@@ -77,7 +78,7 @@ struct NotePlan {
         if case .leaf(let text) = shape {
             present = note[znode].type.flatMap { $0.fits(text) ? $0 : nil }
             wanted =
-                isExact && content != nil
+                content != nil
                 ? (content?.isObject == true ? .object : content?.notedType) : present
             if wanted?.fits(text) == false { wanted = nil }
         }
@@ -95,20 +96,27 @@ struct NotePlan {
                 path: path)
         }
         // Without children, the object would come back as a plain value.
-        if isExact, isObject, !hasChildren, !own.isEmpty, !isTop { throw conflict }
+        if isObject, !hasChildren, !own.isEmpty, !isTop { throw conflict }
         // A note can outlast children that were deleted in another way. It makes its znode an empty object.
         guard hasChildren else {
-            return own.isEmpty && note == old && (isObject || !isExact) ? note.data : own
+            return own.isEmpty && note == old && isObject ? note.data : own
         }
-        guard own.isEmpty || note.isEmpty else { throw conflict }
+        guard own.isEmpty || !note.hasKeys else { throw conflict }
         return own.isEmpty ? note.data : own
+    }
+
+    /// The value of a document's top, if it is otherwise empty or a note.
+    static func marked(_ data: [UInt8]) -> [UInt8] {
+        guard var note = DocumentNote(data) else { preconditionFailure("the top has no own value") }
+        note.isMarked = true
+        return note.data
     }
 
     private var conflict: Problem { Problem(.hasOwnValue, path: path) }
 }
 
 extension Document {
-    /// Whether an exact read would show the member `.` as it is, if it became the folder's own value.
+    /// Whether a read would show the member `.` as it is, if it became the folder's own value.
     fileprivate func ownValueRoundTrips(isTop: Bool) -> Bool {
         guard let value, !value.isEmpty, Document(value, kind: kind).notedType == nil else {
             return false

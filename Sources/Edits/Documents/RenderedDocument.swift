@@ -11,7 +11,8 @@ package final class RenderedDocument: Sendable {
     package let survey: SubtreeSurvey
     /// Empty if the subtree is too large.
     package let body: [UInt8]
-    /// A hash of the names, values and notes. It does not depend on the parameter `values`.
+    /// A hash of the names, values and types. It ends with `e` in the exact view, so that a tag of a member
+    /// of 0.8, whose default is text, never stands for that view.
     package let tag: EntityTag
     /// How long it takes to check the ACLs, in bytes of `InlineWork`.
     package let accessWork: Int
@@ -21,7 +22,7 @@ package final class RenderedDocument: Sendable {
     private let packed: Mutex<[UInt8]??> = Mutex(nil)
 
     /// Nil if the znode does not exist.
-    package init?(_ path: ZnodePath, in tree: DataTree, _ values: Document.Values = .text) {
+    package init?(_ path: ZnodePath, in tree: DataTree, _ values: Document.Values = .exact) {
         guard let top = tree.find(path) else { return nil }
         let survey = SubtreeSurvey(path, in: tree, .document)
         var hasTypes = false
@@ -33,14 +34,13 @@ package final class RenderedDocument: Sendable {
                 writer.writeMembers(of: top, to: &$0)
             }
         }
-        let plain = text(.text)
-        let exact = hasTypes ? text(.exact) : nil
-        let hash = bulkSHA256(exact ?? plain) ?? Digest.sha256(exact ?? plain).bytes
+        body = text(values)
+        let hashed = values == .text && hasTypes ? text(.exact) : body
+        let hash = bulkSHA256(hashed) ?? Digest.sha256(hashed).bytes
         let digits = hash.prefix(16).flatMap { [hexDigit($0 >> 4), hexDigit($0 & 15)] }
-        tag = EntityTag(opaque: Array("d".utf8) + digits + (exact == nil ? "" : "x").utf8)
-        (self.survey, body) = (
-            survey, values == .text ? plain : (values == .exact ? exact : nil) ?? text(values)
-        )
+        let ending = values == .exact ? "e" : hasTypes ? "x" : ""
+        tag = EntityTag(opaque: Array("d".utf8) + digits + ending.utf8)
+        self.survey = survey
         forgottenVersion = ForgottenValues.version(in: tree)
         hasProtectedZnodes = survey.acls.contains(where: \.protects)
         accessWork = survey.acls.reduce(0) { $0 + 128 * $1.count }
@@ -60,13 +60,20 @@ package final class RenderedDocument: Sendable {
     }
 }
 
+extension EntityTag {
+    /// The view in which a document may have this tag.
+    var documentView: Document.Values {
+        opaque.count == 34 && opaque.last == UInt8(ascii: "e") ? .exact : .text
+    }
+}
+
 /// Writes znodes as JSON. A survey has limited the depth of the recursion.
 ///
 /// It is a class, because its closures would copy a struct, with the tree, for each znode.
 private final class SubtreeWriter {
     let tree: DataTree
     let values: Document.Values
-    /// Whether a note gives some leaf another type than its text does.
+    /// Whether some leaf has another type than its text says.
     var hasTypes: Bool = false
 
     init(tree: DataTree, values: Document.Values) {
@@ -75,13 +82,14 @@ private final class SubtreeWriter {
     }
 
     func writeMembers(of znode: ZnodeID, to json: inout JSONWriter) {
-        let note = tree.note(of: znode)
-        if note == nil, tree.stat(of: znode).dataLength > 0 {
+        let stored = tree.note(of: znode)
+        if stored == nil, tree.stat(of: znode).dataLength > 0 {
             json.key(".")
             writeValue(of: znode, noted: nil, to: &json)
         }
+        let note = stored?.hasKeys == true ? stored : nil
         let names = note.map { FolderNames(of: tree.path(of: znode), $0, in: tree) }
-        tree.forEachNonSystemChild(of: znode) { child in
+        tree.forEachKey(of: znode) { child in
             if let names {
                 names.memberName(for: tree.name(of: child)).withUnsafeBufferPointer {
                     json.key(utf8: $0)
@@ -89,7 +97,7 @@ private final class SubtreeWriter {
             } else {
                 tree.withName(of: child) { json.key(utf8: $0.assumingMemoryBound(to: UInt8.self)) }
             }
-            if tree.stat(of: child).numChildren > 0 {
+            if tree.hasKeys(child) {
                 json.object { writeMembers(of: child, to: &$0) }
             } else {
                 writeValue(of: child, noted: note?[tree.name(of: child)].type, to: &json)
@@ -107,11 +115,14 @@ private final class SubtreeWriter {
             if DocumentNote.mayBeNote(data), DocumentNote(Array(data)) != nil {
                 (data, type) = (.init(start: nil, count: 0), .object)
             }
+            if type == nil, data.isEmpty, tree.stat(of: znode).isOfEmptiedFolder { type = .object }
             switch values == .exact ? type : nil {
             case .null: json.null()
             case .object: json.object { _ in }
             case nil where data.isEmpty: json.string("")
-            case nil where values != .text && JSONParser.isLiteral(Array(data)):
+            case nil
+            where values == .exact && JSONParser.beginsLiteral(data[0])
+                && JSONParser.isLiteral(Array(data)):
                 json.verbatim(Array(data))
             case nil, .string: json.documentValue(data.assumingMemoryBound(to: UInt8.self))
             }

@@ -85,17 +85,17 @@ package final class RenderingCache: Sendable {
             ? patch : nil
     }
 
-    /// The rendering of a recent view of the served tree, in any mode of values.
-    package func anyRendering(of path: ZnodePath, in view: DataTree) -> RenderedDocument? {
-        for values in Document.Values.allCases {
-            if let entry = lookUpAndTouch(Key(path: path, values: values)),
-                entry.madeAt <= view.lastApplied,
-                let zxid = served.zxid(ifIntact: entry.seal), view.lastApplied <= zxid
-            {
-                return entry.rendering
-            }
+    /// The rendering of a recent view of the served tree.
+    package func rendering(of path: ZnodePath, in view: DataTree, _ values: Document.Values)
+        -> RenderedDocument?
+    {
+        if let entry = lookUpAndTouch(Key(path: path, values: values)),
+            entry.madeAt <= view.lastApplied, let zxid = served.zxid(ifIntact: entry.seal),
+            view.lastApplied <= zxid
+        {
+            return entry.rendering
         }
-        return RenderedDocument(path, in: view)
+        return RenderedDocument(path, in: view, values)
     }
 
     private func lookUpAndTouch(_ key: Key) -> Entry? {

@@ -12,6 +12,23 @@ extension DataTree {
         let hidden = parent(of: znode) == nil ? SystemPath.roots.compactMap(find) : []
         forEachChild(of: znode, after: name) { hidden.contains($0) || body($0) }
     }
+
+    /// The children that a document shows. The entries of locks are no keys.
+    func forEachKey(of znode: ZnodeID, _ body: (ZnodeID) -> Bool) {
+        forEachNonSystemChild(of: znode) { child in
+            withName(of: child) { EntryName.isShared($0) != nil } || body(child)
+        }
+    }
+
+    func hasKeys(_ znode: ZnodeID) -> Bool {
+        stat(of: znode).numChildren > 0 && firstChild(of: znode) != nil
+    }
+}
+
+extension Stat {
+    /// Whether a znode without keys reads as `{}`: it has no value, and has had children since its value
+    /// was written. So a later write of an empty text wins.
+    var isOfEmptiedFolder: Bool { dataLength == 0 && (pzxid > mzxid || numChildren > 0) }
 }
 
 /// The size and the ACLs of a subtree, as far as it is within limits.
@@ -52,7 +69,7 @@ package struct SubtreeSurvey: Sendable {
             isWithinLimits =
                 znodes <= limits.znodes && bytes <= limits.bytes && level <= limits.levels
             guard isWithinLimits, stat.numChildren > 0 else { continue }
-            tree.forEachNonSystemChild(of: znode) { child in
+            tree.forEachKey(of: znode) { child in
                 open.append((child, level + 1))
                 return true
             }

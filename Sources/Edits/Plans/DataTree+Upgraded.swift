@@ -4,15 +4,10 @@ import Replica
 import ZnodeTree
 
 extension DataTree {
-    /// The members that may be ZooKeeper servers. An access list keeps those out, so then even a member
-    /// that has not started yet cannot be one.
-    func membersNotKnownAsAviary(among members: [PeerID]) -> [PeerID] {
-        hasAccessList ? [] : members.filter { !hasRecord(ofMember: $0) }
-    }
-
-    /// Refuses a change that a ZooKeeper server among these members would not understand.
+    /// Refuses a change that a ZooKeeper server among these members would not understand. An access list
+    /// keeps those out, so then even a member that has not started yet cannot be one.
     package func requireUpgraded(_ members: [PeerID]) throws(Problem) {
-        let unknown = Set(membersNotKnownAsAviary(among: members))
+        let unknown = Set(hasAccessList ? [] : members.filter { !hasRecord(ofMember: $0) })
         guard unknown.isEmpty else {
             throw Problem(
                 .needsUpgrade,

@@ -111,19 +111,6 @@ package struct Edit: PlannedChange {
 
     var deletions: [ZnodePath] { operations.filter { $0.code == .delete }.compactMap(\.path) }
 
-    /// Whether a note gets something new. The removal of an entry is always allowed.
-    var addsToNote: Bool {
-        operations.contains { operation in
-            guard let new = operation.newValue.flatMap(DocumentNote.init), !new.isEmpty else {
-                return false
-            }
-            let old = DocumentNote(presentValue(operation.path)) ?? DocumentNote()
-            return new.differences(from: old).contains {
-                new[$0].type != nil || new[$0].isEscaped && !old[$0].isEscaped
-            }
-        }
-    }
-
     package func contendedFolder(hasCollided: Bool) -> ZnodePath? {
         let note = operations.first { $0.newValue?.withUnsafeBytes(DocumentNote.mayBeNote) == true }
         let names = guards.last {
@@ -180,10 +167,17 @@ package struct Edit: PlannedChange {
         json.member("zxid", tree.lastApplied)
         var notes = resultingNotes
         let folders = Set(operations.filter { $0.code != .delete }.map { $0.path?.parent })
+        let deleted = Dictionary(deletions.map { ($0.parent, 1) }, uniquingKeysWith: +)
         json.objects("results", elements: operations) { json, operation in
             describe(operation, to: &json)
-            let text = folders.contains(operation.path) ? nil : operation.newValue
-            notes.describe(operation.path ?? .root, becoming: text, to: &json)
+            let path = operation.path ?? .root
+            let isFolder =
+                folders.contains(path)
+                || Int(tree.stat(of: path)?.numChildren ?? 0) > deleted[path] ?? 0
+            notes.describe(
+                path,
+                becoming: operation.newValue.map { isFolder ? .folder : .leaf($0) } ?? .missing,
+                to: &json)
         }
         json.member("kept", kept)
         if !skipped.isEmpty { json.member("skipped", skipped) }

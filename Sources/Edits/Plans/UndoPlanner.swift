@@ -168,6 +168,9 @@ package struct UndoPlanner: Sendable {
             }
             notes.set(old[name], of: key)
         }
+        if old.isMarked != new.isMarked {
+            notes.set(old[Document.ownName], of: change.path.appending(Document.ownName))
+        }
         return true
     }
 

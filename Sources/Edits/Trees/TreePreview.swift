@@ -55,10 +55,9 @@ package struct TreePreview {
             let isChange = "\(list.name)" == "change"
             json.objects(list.name, elements: list.rows) { json, row in
                 write(row, to: &json)
-                notes.describe(
-                    row.path,
-                    becoming: isChange ? difference.targetTree.leafText(at: row.path) : nil,
-                    to: &json)
+                let shape =
+                    difference.targetTree.leafText(at: row.path).map(ZnodeShape.leaf) ?? .folder
+                notes.describe(row.path, becoming: isChange ? shape : .missing, to: &json)
                 if isChange, changesOnlyNote(row) { json.member("onlyNote", true) }
             }
         }

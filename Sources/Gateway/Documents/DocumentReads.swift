@@ -20,7 +20,7 @@ struct DocumentReads: Sendable {
         let path = call.path
         try SystemPath.requireOrdinary(path)
         let key = RenderingCache.Key(
-            path: path, values: try call.query.choice("values", Document.Values.self) ?? .text)
+            path: path, values: try call.query.choice("values", Document.Values.self) ?? .exact)
         let condition = try ReadCondition(headers: call.headers)
         if let point = try call.query.zxidOrTime("at", now: node.wallClock) {
             return try readPast(key, at: point, condition: condition, for: call)

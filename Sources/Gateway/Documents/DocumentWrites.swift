@@ -4,8 +4,6 @@ import Edits
 import HTTPServer
 import JSON
 import Jute
-import Node
-import NodeCore
 import Text
 import ZnodeTree
 
@@ -21,11 +19,14 @@ struct DocumentWrites: Sendable {
         try SystemPath.requireOrdinary(call.path)
         let isDryRun = try call.query.flag("dryRun")
         call.setAuditSubject(subtree: call.path, isDryRun: isDryRun)
-        let values = try call.query.choice("values", Document.Values.self) ?? .text
-        let mayDelete = try call.query.flag("prune", default: true)
-        guard mayDelete || values == .exact else {
-            throw Problem(.badParameter, "prune=false needs values=exact.")
+        let values = try call.query.choice("values", Document.Values.self)
+        guard values != .text else {
+            throw Problem(
+                .badParameter,
+                "values=text is only a view for reading. A write keeps the types of its JSON, so leave the parameter out, or send values=exact."
+            )
         }
+        let mayDelete = try call.query.flag("prune", default: true)
         // This is how `/app/$name` looks if the variable is not set.
         if call.method == .put, !call.path.isRoot,
             call.request.head.rawPath.last == UInt8(ascii: "/")
@@ -38,12 +39,12 @@ struct DocumentWrites: Sendable {
             throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
         }
         let change = DocumentChange(
-            path: call.path, document: try Self.parse(call.request.body, values),
+            path: call.path, document: try Self.parse(call.request.body),
             merges: call.method == .patch,
             acl: try Self.acl(call), ifMatch: condition.ifMatch,
             mustBeMissing: condition.ifNoneMatch != nil,
-            isDryRun: isDryRun, values: values, mayDelete: mayDelete,
-            otherMembers: call.context.node.status.otherMembers, render: cache.anyRendering)
+            isDryRun: isDryRun, mayDelete: mayDelete, statesExact: values != nil,
+            render: cache.rendering)
         return editor.answer(call, isDryRun: isDryRun, change.plan)
     }
 
@@ -58,11 +59,11 @@ struct DocumentWrites: Sendable {
         return try call.resolveACL(ACL.parseList(list))
     }
 
-    private static func parse(_ body: [UInt8], _ values: Document.Values) throws(Problem)
+    private static func parse(_ body: [UInt8]) throws(Problem)
         -> Document
     {
         do {
-            return try Document(json: TextDecoder.utf8(of: body), isExact: values == .exact)
+            return try Document(json: TextDecoder.utf8(of: body))
         } catch {
             throw error.isLimit
                 ? Problem(.documentTooLarge)

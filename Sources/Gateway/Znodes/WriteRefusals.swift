@@ -107,6 +107,11 @@ private struct WriteRefusals {
         case .lockEntry:
             return Problem(
                 .forbidden, "Only a request for the lock can write an entry.", path: path)
+        case .hasNote:
+            return Problem(
+                .hasOwnValue,
+                "This is the folder of a document, and a value of its own would destroy the types and names of its keys. Write the value to a key below it.",
+                path: path)
         case .needsAviaryLeader: return Problem(.needsAviaryLeader, path: path)
         case .tooManyKeys: return Problem(.tooManyKeys, detailOfTooManyKeys, path: path)
         case .noSpace: return Problem(.noSpace, causeOfNoSpace, path: path)

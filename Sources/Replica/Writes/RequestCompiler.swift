@@ -154,6 +154,11 @@ package struct RequestCompiler: Sendable {
         if condition.mustBeMissing || (existing == nil && condition == .none) {
             return try create(path, data: data, creation: creation ?? CreateOptions())
         }
+        var data = data
+        if let existing {
+            var protection = NoteProtection(for: caller)
+            try protection.check(&data, version: &condition.version, for: existing, in: tree)
+        }
         return try guarded(path, condition: condition) { version in
             .setData(path: path, data: data, version: version)
         }
@@ -384,9 +389,12 @@ package struct RequestCompiler: Sendable {
         var compiled = Compiled(operation: .multi([]), indices: [])
         var resolver =
             steps.contains(where: StepResolver.isNeeded) ? StepResolver(tree, for: caller) : nil
+        // Documents, undo, rollbacks and imports write notes themselves.
+        var protection = caller.identities.contains(.restorer) ? nil : NoteProtection(for: caller)
         for (index, var step) in steps.enumerated() {
             do throws(Refusal) {
                 if let ancestors = try resolver?.resolve(&step) { all += ancestors }
+                try protection?.check(&step.operation, in: tree)
                 if let acl = step.acl, case .setData(let path, _, _) = step.operation {
                     if let created = resolver?.createdACLs[path] {
                         guard created == acl else { throw Refusal(.creationOfExisting) }

@@ -295,6 +295,8 @@ package enum WriteOutcome: Sendable {
         case keyUsed
         /// The write would create or change an entry of a lock.
         case lockEntry
+        /// The write would replace the note of a folder by a plain value.
+        case hasNote
         /// The write needs a guard, which only an Aviary leader checks.
         case needsAviaryLeader
         /// A disk or the memory has no space for the write: on this node, on the leader, or on too

@@ -1,0 +1,51 @@
+import JSON
+import Jute
+import ZnodeTree
+
+/// Keeps a plain write of a folder from destroying its note, which has the types and names of its keys.
+///
+/// - Source: docs/internals/requests.md, "Notes".
+struct NoteProtection {
+    private let caller: Caller
+    /// The folders that earlier steps of the same transaction have written or deleted.
+    private var touched: Set<ZnodeID> = []
+
+    init(for caller: Caller) { self.caller = caller }
+
+    /// Refuses a value over a note, and lets an empty value keep the note.
+    mutating func check(
+        _ data: inout [UInt8], version: inout Int32, for znode: ZnodeID, in tree: borrowing DataTree
+    ) throws(WriteOutcome.Refusal) {
+        let stat = tree.stat(of: znode)
+        guard stat.numChildren > 0, touched.insert(znode).inserted,
+            // The leader refuses other clients, and tells them nothing about the value.
+            AccessPolicy.allows(.write, to: caller.identities, by: tree.acl(of: znode)),
+            case let present = tree.data(of: znode) ?? [], let note = DocumentNote(present),
+            data.isEmpty ? !note.isEmpty : DocumentNote(data) == nil
+        else { return }
+        if data.isEmpty {
+            data = present
+        } else if !note.isEmpty {
+            throw WriteOutcome.Refusal(.hasNote)
+        }
+        // This node may not have the folder's newest note yet.
+        if version == -1 { version = stat.version }
+    }
+
+    mutating func check(_ operation: inout Operation, in tree: borrowing DataTree)
+        throws(WriteOutcome.Refusal)
+    {
+        switch operation {
+        case .setData(let path, let stated, var version):
+            guard let znode = tree.find(path), tree.stat(of: znode).numChildren > 0 else { return }
+            var data = stated ?? []
+            try check(&data, version: &version, for: znode, in: tree)
+            operation = .setData(path: path, data: data.isEmpty ? stated : data, version: version)
+        case .delete(let path, _):
+            if let znode = tree.find(path), tree.stat(of: znode).numChildren > 0 {
+                touched.insert(znode)
+            }
+        default: break
+        }
+    }
+}
