@@ -18,15 +18,26 @@ struct DocumentCacheTests {
         DocumentCache(file: "unused", endpoints: endpoints, path: path, values: values)
     }
 
-    @Test func `a cache serves only the same nodes, path and mode`() throws {
+    @Test func `a cache serves only the same nodes and path`() throws {
         let saved = try state(5, "one")
         let text = cache(["a", "b"], "/app", .exact).text(of: saved)
         #expect(try cache(["b", "c"], "/app", .exact).state(in: text) == saved)
         for other in [
-            cache(["c"], "/app", .exact), cache(["a"], "/b", .exact), cache(["a"], "/app", .text),
+            cache(["c"], "/app", .exact), cache(["a"], "/b", .exact),
         ] {
             #expect(throws: AviaryError.self) { try other.state(in: text) }
         }
+    }
+
+    @Test func `a cache of the other view is converted`() throws {
+        let exact = cache(["a"], "/app", .exact)
+        let text = cache(["a"], "/app", .text)
+        let texts = try text.state(in: exact.text(of: state(5, nil)))
+        #expect(
+            texts.document.json() == Array(#"{"a":"1.10","b":"","c":"","d":"1","e":"[1]"}"#.utf8))
+        #expect(
+            try exact.state(in: text.text(of: texts)).document.json()
+                == Array(#"{"a":1.10,"b":"","c":"","d":1,"e":[1]}"#.utf8))
     }
 
     @Test func `the newer state of one ensemble wins`() throws {

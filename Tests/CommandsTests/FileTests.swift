@@ -21,6 +21,7 @@ struct FileTests {
             "a: 0x1F\nb: .5\nc: 1.10\nd: '1'\ne: {}\nf: .",
             #"{"a":31,"b":0.5,"c":1.10,"d":"1","e":{},"f":"."}"#
         ),
+        ("a: 512b\nb: 'no'\nc: 1b2b", #"{"a":"512b","b":"no","c":"1b2b"}"#),
         (
             "---\n---\na: &x {b: 1, c: 1}\nd: {<<: *x, c: 2}\n---",
             #"{"a":{"b":1,"c":1},"d":{"b":1,"c":2}}"#
@@ -30,12 +31,12 @@ struct FileTests {
     func `YAML keeps its types, also when it is written and read again`(text: String, json: String)
         throws
     {
-        let reading = try YAMLFile.read(text, isExact: true)
+        let reading = try YAMLFile.read(text)
         #expect(compact(reading.document) == json && reading.remarks.isEmpty)
         #expect(
             compact(
                 try YAMLFile.read(
-                    YAMLWriter(infersTypes: false).text(of: reading.document), isExact: true
+                    YAMLWriter().text(of: reading.document)
                 ).document) == json)
     }
 
@@ -46,6 +47,8 @@ struct FileTests {
             ("a: !Join [x]", "!Join"), ("pw: !swordfish two", "in quotes"),
             ("pw: !!swordfish", "in quotes"),
             ("pw: *swordfish", "in quotes"), ("pw: \"swordfish\n", "from line 1"),
+            ("a: 1\ndebug: no", "line 2: yes, no"),
+            ("mode: 0644\nn: 1_000", "line 1, 2: a value such as"),
             ("a: 1\nb: \u{1}", "line 2"), ("a: &a [*a]", "no anchor"),
             ("l:\n- &a0 x\n\(chain)", "too deeply"), ("a0: &a0 x\n\(doubling)*a30 : v", "at most"),
         ] as [(String, String)])
@@ -56,15 +59,6 @@ struct FileTests {
                 && error?.description.contains("swordfish") == false)
     }
 
-    @Test func `values that change their type are named`() throws {
-        var reading = try YAMLFile.read(
-            "x: 1\n---\na: {pin: '1', port: 1}\nb: ~\nc: no\nd: True", number: 2)
-        reading.warnOfTypes(in: .json)
-        #expect(
-            reading.remarks[0].hasPrefix("line 5, 6:")
-                && reading.remarks[1].contains(": a/pin, b. --values exact"))
-    }
-
     @Test func `long and similar names, and many brackets, are read back`() throws {
         let names = [String(repeating: "n", count: 1_100), "caf\u{e9}", "cafe\u{301}"]
         let document = Document(
@@ -72,21 +66,17 @@ struct FileTests {
                 .init(Array($0.utf8), Document([UInt8](repeating: 0x5B, count: 2_000)))
             })
         #expect(
-            try YAMLFile.read(YAMLWriter(infersTypes: true).text(of: document)).document == document
+            try YAMLFile.read(YAMLWriter().text(of: document)).document == document
         )
-        let texts = try Document(json: Array(#"{"a":"[\"x\",2]","b":"0.5","c":"12e345"}"#.utf8))
-        #expect(
-            YAMLWriter(infersTypes: true).text(of: texts)
-                == "a:\n  - x\n  - 2\nb: 0.5\nc: \"12e345\"")
     }
 
     @Test func `the other formats`() throws {
         #expect(
             compact(
-                try JSONFile.read(#"/* " */{"a":"//\",}", // x\#n"b":1,/**/}"#, isExact: true)
+                try JSONFile.read(#"/* " */{"a":"//\",}", // x\#n"b":1,/**/}"#)
                     .document) == #"{"a":"//\",}","b":1}"#)
         for text in ["{,}", "{} /*", "[]"] {
-            #expect(throws: AviaryError.self) { try JSONFile.read(text, isExact: true) }
+            #expect(throws: AviaryError.self) { try JSONFile.read(text) }
         }
         let properties = try ParsedSource(
             properties: Array("a.b = http\\://h\nc=a #b \nn=caf\\u00e9".utf8))
@@ -100,6 +90,45 @@ struct FileTests {
         #expect(dumps.allSatisfy { compact($0.document) == #"{"db":{"host":"h"}}"# })
     }
 
+    @Test(arguments: [
+        ("a=1\n#---\na=2", "line 2: Spring"), ("a=1\nb=C:\\users\\me", "line 2 has \\u"),
+        ("a=1\na=2", "line 2 repeats the key of line 1"),
+    ])
+    func `properties that are probably misread are refused`(text: String, cause: String) {
+        let error = #expect(throws: AviaryError.self) {
+            try ParsedSource(properties: Array(text.utf8))
+        }
+        #expect(error?.description.contains(cause) == true)
+    }
+
+    @Test func `properties have Java's blanks, and Spring's documents`() throws {
+        let text = "a=1\n#---\nthousands=\u{a0}\nindent=\u{3000}x\nb=2\nb=2\n#---"
+        #expect(
+            compact(try ParsedSource(properties: Array(text.utf8), number: 2).document)
+                == "{\"b\":2,\"indent\":\"\u{3000}x\",\"thousands\":\"\u{a0}\"}")
+    }
+
+    @Test func `a dump of etcd needs its format and its values, and loses its leases`() throws {
+        let dump = #"{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg==","lease":7}]}"#
+        #expect(throws: AviaryError.self) { try JSONFile.read(dump) }
+        #expect(try JSONFile.read(dump, isStated: true).document.children.count == 2)
+        let reading = try KeyDump.parseEtcd(dump)
+        #expect(compact(reading.document) == #"{"a":1}"# && reading.remarks[0].hasSuffix(": b"))
+        #expect(throws: AviaryError.self) {
+            try KeyDump.parseEtcd(#"{"header":{},"kvs":[{"key":"YQ=="}]}"#)
+        }
+    }
+
+    @Test func `a variable keeps the type of its key, or has the type that it spells`() throws {
+        #expect(throws: AviaryError.self) { try EnvFile("A=${B}") }
+        let known = try Document(json: Array(#"{"pin":"a","pool":1,"nil":null}"#.utf8))
+        let file = try EnvFile("PIN=12\nPOOL='2'\nNIL=\nA=3\nB=\"3\"\nC=1.10\nD=true")
+        let texts = try EnvironmentVariables.document(of: file, like: known.asTexts)
+        #expect(
+            compact(texts.typed(like: known))
+                == #"{"A":3,"B":"3","C":"1.10","D":true,"nil":null,"pin":"12","pool":2}"#)
+    }
+
     @Test func `a variable that a shell would run is left out, and its znode is kept`() throws {
         let document = try Document(
             json: Array(#"{"db":{"host":"it's $HOME"},"path":"/x","random":"x[$(y)]"}"#.utf8))
@@ -109,14 +138,12 @@ struct FileTests {
         ) { warnings.append($0) }
         let file = try EnvFile(String(decoding: text, as: UTF8.self))
         #expect(
-            file.values.keys.sorted() == ["DB_HOST", "PATH"] && warnings.count == 1
-                && file.remarks.isEmpty)
+            file.values.keys.sorted() == ["DB_HOST", "PATH"] && warnings.count == 1)
         #expect(try EnvironmentVariables.document(of: file, like: document) == document)
     }
 
     @Test func `variables can keep their case`() throws {
-        let file = try EnvFile("no_proxy=a\nNO_PROXY=\"${no_proxy}\"")
-        #expect(file.remarks.first?.hasPrefix("line 2:") == true)
+        let file = try EnvFile("no_proxy=a\nNO_PROXY='${no_proxy}'")
         #expect(throws: AviaryError.self) {
             try EnvironmentVariables.document(of: file, like: Document(children: []))
         }

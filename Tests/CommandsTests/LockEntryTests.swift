@@ -11,15 +11,7 @@ import Testing
     ]
 
     private func document(_ json: String) throws -> Document {
-        try Document(json: Array(json.utf8), isExact: true)
-    }
-
-    @Test(arguments: entries)
-    func `a source loses its entries, and keeps its locks`(entry: String) throws {
-        let source = try document(#"{"a":"1","f":{"job":{"\#(entry)":"me"}}}"#)
-        let (rest, locks) = source.skippingLocks(at: "/app")
-        #expect(try rest == document(#"{"a":"1","f":{"job":{}}}"#))
-        #expect(locks == ["/app/f/job"])
+        try Document(json: Array(json.utf8))
     }
 
     @Test(
@@ -38,14 +30,6 @@ import Testing
         let held = try document(
             state.held.replacing("ENTRY", with: #""\#(entry)":{"/base64":"/w=="}"#))
         #expect(held.withoutLockEntries == free)
-        #expect(try EnvironmentVariables(held) == EnvironmentVariables(free))
-    }
-
-    @Test(arguments: entries)
-    func `a variable means the locked znode that it came from`(entry: String) throws {
-        let held = try document(#"{"job":{"\#(entry)":""}}"#)
-        let file = try EnvFile("JOB=\n")
-        #expect(try EnvironmentVariables.document(of: file, like: held) == document(#"{"job":""}"#))
     }
 
     @Test func `a name that only resembles an entry stays`() throws {

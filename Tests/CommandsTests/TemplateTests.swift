@@ -21,14 +21,14 @@ struct TemplateTests {
     @Test(arguments: [
         ("{{#hosts}}<{{.}}>{{/hosts}}", #"<["a", "b"]>"#, "<a><b>"),
         ("{{#none}}N{{/none}}{{^none}}E{{/none}}", "N", "E"),
-        ("{{#off}}D{{/off}}", "D", ""),
+        ("{{#word}}D{{/word}}", "", "D"),
         ("{{#rows._children}}<{{n}}>{{/rows._children}}", "<1><9>", "<1><>"),
         ("{{#grid}}({{#.}}x{{/.}}){{/grid}}", "(x)", "(xx)(x)"),
         ("{{json(map.port)}}", #""8""#, "8"),
     ])
-    func `types count only on request`(template: String, asText: String, asJSON: String) throws {
+    func `the text view has no types`(template: String, asText: String, asJSON: String) throws {
         #expect(try render(template, .text).text == asText)
-        #expect(try render(template, .json).text == asJSON)
+        #expect(try render(template, .exact).text == asJSON)
     }
 
     @Test(arguments: [
@@ -50,7 +50,7 @@ struct TemplateTests {
         ("{{jsno(db)}}", "t: line 1: {{jsno(db)}} has the unknown function jsno()", true),
         ("{{#hosts._children}}{{x}}{{/hosts._children}}", "t: line 1: x has no", true),
         ("{{#hosts}}{{/hosts}}", "t: line 1: hosts is a list", false),
-        ("{{#off}}{{/off}}", "t: line 1: off counts as true", false),
+        ("{{#off}}{{/off}}", "t: line 1: off is a string, so it counts as true", false),
     ])
     func `a warning names its tag once`(template: String, start: String, failsStrict: Bool) throws {
         let warnings = try render(template, .text).warnings
@@ -58,17 +58,17 @@ struct TemplateTests {
         #expect(warnings.first?.text.hasPrefix(start) == true)
     }
 
-    /// The letters are for the modes text, json and exact.
+    /// The letters are for the views text and exact.
     @Test(arguments: [
-        ("false\n", "FFF"), ("false\r\n", "FFF"), ("\n", "TTT"), ("\r\n", "TTT"),
-        ("False\n", "TFT"), ("FALSE\r\n", "TFT"), ("[]\n", "TTT"), ("true\n", "TTT"),
-        ("0\n", "TTT"), ("no\n", "TTT"), ("false\n\n", "TTT"), (" false", "TTT"),
-        ("false\nx", "TTT"), ("[1,2]\n", "TTT"),
+        ("false\n", "FF"), ("false\r\n", "FF"), ("\n", "TT"), ("\r\n", "TT"),
+        ("False\n", "TT"), ("FALSE\r\n", "TT"), ("[]\n", "TT"), ("true\n", "TT"),
+        ("0\n", "TT"), ("no\n", "TT"), ("false\n\n", "TT"), (" false", "TT"),
+        ("false\nx", "TT"), ("[1,2]\n", "TT"),
     ])
     func `a final line end does not make false true`(value: String, expected: String) throws {
         let template = try Template("{{#a}}T{{/a}}{{^a}}F{{/a}}{{a}}", file: "t")
         let document = Document(children: [.init(Array("a".utf8), Document(Array(value.utf8)))])
-        for (values, letter) in zip([Document.Values.text, .json, .exact], expected) {
+        for (values, letter) in zip([Document.Values.text, .exact], expected) {
             let result = template.render(document, named: "app", values: values)
             #expect(result.text == "\(letter)\(value)")
             if value.hasPrefix("[") {
@@ -118,7 +118,7 @@ struct TemplateTests {
         let text =
             "{{else}}{{ $ref }}{{key}}{{#spans}}{{end}}{{/spans}}{{#if}}x{{/if}}{{$b}}!{{/b}}"
         let result = try Template(text, file: "t").render(
-            Document(json: Array(content.utf8)), named: "app", values: .json)
+            Document(json: Array(content.utf8)), named: "app", values: .exact)
         #expect(result.text == "abc7!")
         #expect(result.warnings.isEmpty)
     }

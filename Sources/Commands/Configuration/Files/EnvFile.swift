@@ -7,6 +7,8 @@ struct EnvFile {
     private var line: Int = 1
 
     private(set) var values: [String: [UInt8]] = [:]
+    /// The variables whose values are in quotes.
+    private(set) var quoted: Set<String> = []
     /// The variables that `aviary get` has left out. Their znodes must stay as they are.
     private(set) var kept: [String] = []
     /// The lines that a shell would read differently.
@@ -23,14 +25,12 @@ struct EnvFile {
                 throw syntaxError("\(name) is there twice")
             }
         }
-    }
-
-    var remarks: [String] {
-        unexpanded.isEmpty
-            ? []
-            : [
-                "line \(shortList(unexpanded)): ${…}, $(…) and backticks stay as they are, because nothing is expanded"
-            ]
+        guard unexpanded.isEmpty else {
+            throw AviaryError(
+                .usage,
+                "line \(shortList(unexpanded)): a shell would expand $NAME, ${…}, $(…) or backticks, but Aviary does not; write the result, or put the value in single quotes"
+            )
+        }
     }
 
     var remarksOnCase: [String] {
@@ -71,7 +71,11 @@ struct EnvFile {
             }
         }
         if typed.first != 0x27, expands(typed), expands(value) { unexpanded.append("\(first)") }
-        return (String(decoding: words[0], as: UTF8.self), value)
+        let name = String(decoding: words[0], as: UTF8.self)
+        if typed.first(where: { $0 > 0x20 }).map("\"'".utf8.contains) == true {
+            quoted.insert(name)
+        }
+        return (name, value)
     }
 
     private mutating func value() throws(AviaryError) -> [UInt8] {

@@ -55,7 +55,7 @@ struct FolderSource {
         }
         let content = try readInput("@" + path)
         try budget.count(znodes: 0, bytes: content.count, level: level)
-        return Document(Self.value(ofFile: content))
+        return Document(spelledBy: Self.value(ofFile: content))
     }
 
     /// Text is stored as UTF-8 with LF, and a single line without its end. Other files stay as they are.

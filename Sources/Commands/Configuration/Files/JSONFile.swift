@@ -4,7 +4,8 @@ import Text
 
 /// JSON as people keep it in files: with comments, and with a comma after the last item.
 enum JSONFile {
-    static func read(_ text: String, isExact: Bool) throws(AviaryError) -> ParsedSource {
+    /// Unless the format `isStated`, another program's export is refused.
+    static func read(_ text: String, isStated: Bool = false) throws(AviaryError) -> ParsedSource {
         let strict = try strictJSON(Array(text.utf8))
         let export = ForeignExport(head: strict)
         if strict.first(where: { $0 > 0x20 }) == UInt8(ascii: "[") {
@@ -14,21 +15,26 @@ enum JSONFile {
                     ?? "it is a list, and a document is an object. A dump of `consul kv export` needs --format consul; `aviary set PATH @FILE` stores any file in one znode"
             )
         }
+        var reading: ParsedSource
+        var names = NameChanges()
         do {
-            var reading = ParsedSource(try Document(json: strict, isExact: isExact))
-            if ["header", "kvs"].allSatisfy({ reading.document[Array($0.utf8)] != nil }) {
-                reading.remarks = [
-                    "it looks like a dump of etcdctl; --format etcd would read its keys"
-                ]
-            }
-            if let export { reading.remarks.append(export.advice) }
-            var names = NameChanges()
+            reading = ParsedSource(try Document(json: strict))
             names.check(try JSONParser.parseDocument(strict, maxMembers: 3 * Document.maxZnodes))
-            reading.remarks += names.remarks
-            return reading
         } catch {
             throw AviaryError(.usage, "\(error)")
         }
+        reading.remarks = names.remarks
+        if isStated { return reading }
+        if ["header", "kvs"].allSatisfy({ reading.document[Array($0.utf8)] != nil }) {
+            throw AviaryError(
+                .usage,
+                "it looks like a dump of etcdctl; add --format etcd to read its keys, or --format json to store it as it is"
+            )
+        }
+        if let export {
+            throw AviaryError(.usage, export.advice + " With --format json, it is stored as it is.")
+        }
+        return reading
     }
 
     /// Replaces comments and last commas by blanks, so that errors keep their line and byte.

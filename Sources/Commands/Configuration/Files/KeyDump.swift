@@ -31,16 +31,32 @@ struct KeyDump {
         if json["more"] == .bool(true) {
             throw AviaryError(.usage, "the dump is incomplete; make it without --limit")
         }
+        let items = json[all: "kvs"]
+        if !items.isEmpty, items.allSatisfy({ $0["value"] == nil }) {
+            throw AviaryError(.usage, "the dump has no values; make it without --keys-only")
+        }
         var dump = KeyDump()
-        for item in json[all: "kvs"] {
+        var leased: [String] = []
+        for item in items {
             guard let key = item["key"]?.string.flatMap({ Base64.decode($0.utf8) }),
                 let value = Base64.decode((item["value"]?.string ?? "").utf8)
             else { throw wrong }
-            try dump.add(key, value)
+            if item["lease"] ?? .integer(0) == .integer(0) {
+                try dump.add(key, value)
+            } else {
+                leased.append(oneLine(key))
+            }
         }
-        let leased = json[all: "kvs"].count { $0["lease"] != nil }
+        if dump.entries.isEmpty, !leased.isEmpty {
+            throw AviaryError(
+                .usage, "all keys of the dump have a lease, so only their clients can create them")
+        }
         return try dump.parsedSource(
-            leased == 0 ? [] : ["\(leased) keys had a lease, and become persistent znodes"])
+            leased.isEmpty
+                ? []
+                : [
+                    "keys with a lease are left out; their clients create them again: \(shortList(leased))"
+                ])
     }
 
     private static func parse(_ text: String) throws(AviaryError) -> JSONValue {
@@ -82,11 +98,11 @@ extension Document {
             $0.names[level]
         }
         guard level == 0 || !below.isEmpty else {
-            self.init(own.first?.value ?? [])
+            self.init(spelledBy: own.first?.value ?? [])
             return
         }
         self.init(
-            value: own.first?.value,
+            value: own.first?.value, kind: Document(asLiteral: own.first?.value ?? []).kind,
             children: try below.map { name, rest throws(AviaryError) in
                 Child(name, try Document(flat: rest, level: level + 1))
             })

@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Jute
 import Text
 
 /// The kinds of file that a document can be read from.
@@ -24,88 +25,81 @@ enum SourceFormat: String, CaseIterable, ExpressibleByArgument {
 
 /// The document in a file, and what its user should know about it. No remark has a value.
 struct ParsedSource {
-    let document: Document
+    var document: Document
     var remarks: [String]
-    /// Whether its file has other YAML documents too.
+    /// Whether its file has other documents too.
     var isOneOfSeveral: Bool = false
     /// The YAML keys with nothing after their colon, each as the names from the top.
     var emptyKeys: Set<[[UInt8]]> = []
+    /// The line of each key, if the format tells it.
+    var lines: [[[UInt8]]: Int] = [:]
 
     init(_ document: Document, remarks: [String] = []) {
         self.document = document
         self.remarks = remarks
     }
 
-    /// Gives texts the types of their keys in `known`.
-    func typed(like known: Document) -> ParsedSource {
-        var typed = ParsedSource(document.typed(like: known), remarks: remarks)
-        let keys = typed.document.suspiciousStrings(beside: known)
-        if !keys.isEmpty {
-            typed.remarks.append(
-                "these values become strings, and the string \"false\" counts as true: \(shortList(keys)). A key keeps the type that it has in YAML or JSON, if its text is valid for that type"
-            )
-        }
-        return typed
-    }
-
-    /// Java's properties. A key is one name, with its dots.
-    init(properties content: [UInt8], layer: SourceLayer = .only) throws(AviaryError) {
-        var (values, repeated, budget): ([[UInt8]: Document], [String], DocumentBudget) = (
-            [:], [], DocumentBudget()
-        )
-        let lines = TextDecoder.lines(of: content)
-        if lines.contains(where: { $0.contains(0) }) {
+    /// Java's properties. A key is one name, with its dots. `number` chooses one of Spring's documents,
+    /// from 1.
+    init(properties content: [UInt8], number: Int? = nil, layer: SourceLayer = .only)
+        throws(AviaryError)
+    {
+        let physical = TextDecoder.lines(of: content)
+        if physical.contains(where: { $0.contains(0) }) {
             throw AviaryError(.usage, "it \(EncodingError.zeroBytes)")
         }
-        let file = PropertiesFile(lines: lines, keepsBlanks: true)
-        for line in file.lines {
+        let all = PropertiesFile(lines: physical, isLikeJava: true).lines
+        let separators = zip(1..., physical).filter {
+            $1.count < 80 && ["#---", "!---"].contains(String(decoding: $1, as: UTF8.self).trimmed)
+        }.map(\.0)
+        let parts = zip([0] + separators, separators + [.max]).map { start, end in
+            (
+                start: start,
+                lines: all[
+                    all.partitionIndex {
+                        $0.number > start
+                    }..<all.partitionIndex { $0.number > end }]
+            )
+        }
+        var chosen = all[...]
+        if let number, layer == .only || parts.count > 1 {
+            guard number >= 1, number <= parts.count else {
+                throw AviaryError(.usage, "it has no document \(number), only \(parts.count)")
+            }
+            chosen = parts[number - 1].lines
+        } else if let second = parts.filter({ !$0.lines.isEmpty }).dropFirst().first {
+            throw AviaryError(
+                .usage,
+                "line \(second.start): Spring begins another document here; choose one of the \(parts.count) with --document N, or change this line if it is only a comment"
+            )
+        }
+        if chosen.isEmpty, layer != .later || physical.allSatisfy(\.isEmpty) {
+            throw AviaryError(.usage, "it has no keys")
+        }
+        try self.init(properties: chosen)
+        isOneOfSeveral = parts.count > 1
+    }
+
+    private init(properties: ArraySlice<PropertiesFile.Line>) throws(AviaryError) {
+        var byName: [[UInt8]: PropertiesFile.Line] = [:]
+        var budget = DocumentBudget()
+        for line in properties {
             if let problem = line.problem {
                 throw AviaryError(.usage, "line \(line.number) \(problem)")
             }
             try budget.count(bytes: line.key.utf8.count + line.value.utf8.count, level: 1)
-            if values.updateValue(Document(Array(line.value.utf8)), forKey: Array(line.key.utf8))
-                != nil
+            if let earlier = byName.updateValue(line, forKey: Array(line.key.utf8)),
+                earlier.value != line.value
             {
-                repeated.append("\(line.number)")
+                throw AviaryError(
+                    .usage,
+                    "line \(line.number) repeats the key of line \(earlier.number) with another value; remove one of them"
+                )
             }
-        }
-        if values.isEmpty, layer != .later || lines.allSatisfy(\.isEmpty) {
-            throw AviaryError(.usage, "it has no keys")
         }
         self.init(
-            Document(members: values.map { .init($0, $1) }),
-            remarks: repeated.isEmpty
-                ? []
-                : [
-                    "line \(shortList(repeated)): a key is repeated; the last value counts, as in Java"
-                ])
-        if let place = lines.firstIndex(where: {
-            $0.elementsEqual("#---".utf8) || $0.elementsEqual("!---".utf8)
-        }) {
-            remarks.append(
-                "line \(place + 1): Spring begins another profile here, but all keys become one document"
-            )
-        }
-    }
-
-    /// Names the values that only an exact write would bring back.
-    mutating func warnOfTypes(in values: Document.Values?) {
-        guard values == nil || values == .json else { return }
-        func lost(in document: Document, at path: String) -> [String] {
-            document.members.flatMap { child -> [String] in
-                let place = path + oneLine(child.name)
-                guard let content = child.content, content.notedType == nil,
-                    values == .json || content.kind != .literal,
-                    !content.isObject || !content.children.isEmpty
-                else { return [place] }
-                return lost(in: content, at: place + "/")
-            }
-        }
-        let paths = lost(in: document, at: "")
-        if paths.isEmpty { return }
-        remarks.append(
-            "these values will not come back with their type: \(shortList(paths)). --values exact keeps them, as does AVIARY_VALUES=exact"
-        )
+            Document(members: byName.map { .init($0, Document(spelledBy: Array($1.value.utf8))) }))
+        lines = Dictionary(uniqueKeysWithValues: byName.map { ([$0], $1.number) })
     }
 }
 

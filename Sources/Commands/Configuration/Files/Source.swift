@@ -7,26 +7,39 @@ import Text
 struct Source {
     let source: String
     let format: SourceFormat?
-    /// Which document of a YAML file is read.
+    /// Which document of a file with several is read.
     let document: Int?
-    let values: Document.Values?
     let keepCase: Bool
     let layer: SourceLayer
 
-    private var isExact: Bool { values == .exact }
-
     /// Whether the source has only texts, and takes its keys' names or types from other documents.
-    var needsBase: Bool { [.env, .properties].contains(format ?? SourceFormat(ofFile: source)) }
+    var needsBase: Bool {
+        [.env, .properties, .consul, .etcd].contains(stated) || FolderSource.isFolder(source)
+    }
 
-    /// `base` gives the document whose keys the names of a `.env` file refer to.
+    private var stated: SourceFormat? { format ?? SourceFormat(ofFile: source) }
+
+    /// `base` gives the document whose keys give their types to texts, and their names to variables.
     func read(over base: () async throws(AviaryError) -> Document) async throws(AviaryError)
         -> ParsedSource
     {
+        guard needsBase else { return try read(like: Document(children: [])) }
+        var known = Document(children: [])
+        do {
+            known = try await base()
+        } catch  where stated != .env && ["forbidden", "document-too-large"].contains(error.code) {
+            // A client may write keys of a document that it cannot read. The preview still shows the types.
+        }
+        var reading = try read(like: known)
+        reading.document = reading.document.typed(like: known)
+        return reading
+    }
+
+    private func read(like known: Document) throws(AviaryError) -> ParsedSource {
         // An empty source usually comes from a step that has failed, and --prune would delete everything.
         let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
-        let stated = format ?? SourceFormat(ofFile: source)
-        if document != nil, stated != .yaml, layer == .only {
-            throw AviaryError(.usage, "--document is only for YAML")
+        if document != nil, ![.yaml, .properties].contains(stated), layer == .only {
+            throw AviaryError(.usage, "--document is only for YAML and .properties")
         }
         if FolderSource.isFolder(source) {
             let document = try FolderSource.read(source)
@@ -35,20 +48,19 @@ struct Source {
         }
         if stated == .properties {
             let content = try readInput(source == "-" ? source : "@" + source)
-            let texts = try withSourceInErrors {
-                try ParsedSource(properties: content, layer: layer)
+            return try withSourceInErrors {
+                try ParsedSource(properties: content, number: document, layer: layer)
             }
-            return isExact ? texts.typed(like: try await base()) : texts
         }
         let text = try readText(source)
         if text.trimmed.isEmpty { throw empty }
-        var reading: ParsedSource
         switch stated ?? (["{", "//", "/*"].contains(where: text.trimmed.hasPrefix) ? .json : nil) {
         case nil, .properties: throw unknownFormat
-        case .json: reading = try withSourceInErrors { try JSONFile.read(text, isExact: isExact) }
+        case .json:
+            return try withSourceInErrors { try JSONFile.read(text, isStated: format == .json) }
         case .yaml:
-            reading = try withSourceInErrors {
-                try YAMLFile.read(text, number: document, isExact: isExact, layer: layer)
+            return try withSourceInErrors {
+                try YAMLFile.read(text, number: document, layer: layer)
             }
         case .consul: return try withSourceInErrors { try KeyDump.parseConsul(text) }
         case .etcd: return try withSourceInErrors { try KeyDump.parseEtcd(text) }
@@ -58,15 +70,10 @@ struct Source {
             let slip =
                 source.hasSuffix(".properties")
                 ? ["Java's escapes and comments need --format properties"] : []
-            let known = try await base()
             let texts = try EnvironmentVariables.document(
                 of: file, like: known.asTexts, keepsCase: keepCase)
-            reading = ParsedSource(
-                texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
-            return isExact ? reading.typed(like: known) : reading
+            return ParsedSource(texts, remarks: slip + (keepCase ? [] : file.remarksOnCase))
         }
-        reading.warnOfTypes(in: values)
-        return reading
     }
 
     private var unknownFormat: AviaryError {
@@ -81,7 +88,7 @@ struct Source {
             """
             \(source): TOML is not supported. Convert it, for example with Python 3.11 or later:
               python3 -c 'import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))' < FILE |
-                aviary apply PATH - --format json --values exact -y
+                aviary apply PATH - --format json -y
             """)
     }
 

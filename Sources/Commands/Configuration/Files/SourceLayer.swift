@@ -1,3 +1,4 @@
+import AviaryKit
 import JSON
 
 /// The place of a source among those of one command.
@@ -9,8 +10,8 @@ enum SourceLayer {
 }
 
 extension ParsedSource {
-    /// Warnings about overrides that probably do not do what their author wants. None has a value.
-    func remarks(overriding earlier: Document) -> [String] {
+    /// Refuses overrides that probably do not do what their author wants. No message has a value.
+    func check(overriding earlier: Document) throws(AviaryError) {
         let old = earlier.leafKeys()
         let new = document.leafKeys()
         let untouched = Set(old).subtracting(new)
@@ -18,27 +19,23 @@ extension ParsedSource {
         let bySpelling = Dictionary(
             old.filter(untouched.contains).map { (Self.normalizedSpelling(of: $0), $0) }
         ) { first, _ in first }
-        let twins = new.filter(added.contains).compactMap { key in
-            bySpelling[Self.normalizedSpelling(of: key)].map {
-                "\(Self.text(of: key)) beside \(Self.text(of: $0))"
+        for key in new {
+            let place = lines[key].map { "line \($0): " } ?? ""
+            if added.contains(key), let twin = bySpelling[Self.normalizedSpelling(of: key)] {
+                throw AviaryError(
+                    .usage,
+                    "\(place)\(Self.text(of: key)) does not override \(Self.text(of: twin)) of an earlier source; spell and nest it in the same way, or list both keys here"
+                )
+            }
+            if emptyKeys.contains(key),
+                key.reduce(earlier as Document?, { $0?[$1] })?.children.isEmpty == false
+            {
+                throw AviaryError(
+                    .usage,
+                    "\(place)the empty value would replace all earlier keys of \(Self.text(of: key)); write {} to keep them, or null if you mean that"
+                )
             }
         }
-        let emptied = new.filter { key in
-            emptyKeys.contains(key)
-                && key.reduce(earlier as Document?) { $0?[$1] }?.children.isEmpty == false
-        }
-        var remarks: [String] = []
-        if !twins.isEmpty {
-            remarks.append(
-                "these keys override nothing, because an earlier source spells or nests them differently: \(shortList(twins))"
-            )
-        }
-        if !emptied.isEmpty {
-            remarks.append(
-                "an empty value replaces all earlier keys of \(shortList(emptied.map(Self.text))). Write {} to keep them, or null if you mean that"
-            )
-        }
-        return remarks
     }
 
     /// The same for `db/host`, `db.host`, `Db:Host` and `DB__HOST`.

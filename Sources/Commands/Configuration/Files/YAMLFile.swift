@@ -3,11 +3,17 @@ import JSON
 
 /// Reads YAML as a document, with the types of YAML 1.2.
 struct YAMLFile {
-    /// Otherwise, scalars outside lists keep the text that was typed.
-    private let isExact: Bool
+    private enum Doubt: String, CaseIterable {
+        case boolean =
+            "yes, no, on and off are booleans for some readers of YAML, and text for others; write true or false, or add quotes"
+        case number =
+            "a value such as 0644, 1_000 or .inf is a number for some readers of YAML, and text for others; write a decimal number, or add quotes"
+    }
+
     private var budget = DocumentBudget()
-    /// The lines whose scalars stay text, although other readers give them a type.
-    private var doubtful: Set<Int> = []
+    /// The lines whose scalars some readers of YAML take for text, and others give a type.
+    private var doubtful: [Doubt: Set<Int>] = [:]
+    private var lines: [[[UInt8]]: Int] = [:]
     private var emptyKeys: Set<[[UInt8]]> = []
     private var names: NameChanges = NameChanges()
     /// The numbers that stand before a colon, without quotes.
@@ -15,7 +21,7 @@ struct YAMLFile {
 
     /// `number` chooses one of several documents, from 1.
     static func read(
-        _ text: String, number: Int? = nil, isExact: Bool = false, layer: SourceLayer = .only
+        _ text: String, number: Int? = nil, layer: SourceLayer = .only
     ) throws(AviaryError)
         -> ParsedSource
     {
@@ -38,7 +44,7 @@ struct YAMLFile {
                 "it must have lines such as `name: value`, or {} for no keys; `aviary set PATH @FILE` stores any file in one znode"
             )
         }
-        var file = YAMLFile(isExact: isExact)
+        var file = YAMLFile()
         for line in text.utf8.split(separator: 0x0A) {
             let start = line.drop { $0 == 0x20 }
             let digits = start.prefix { 0x30...0x39 ~= $0 }
@@ -49,13 +55,14 @@ struct YAMLFile {
         var reading = ParsedSource(try file.document(top, at: []))
         reading.isOneOfSeveral = numbered.count > 1
         reading.emptyKeys = file.emptyKeys
-        if !file.doubtful.isEmpty {
-            let lines = shortList(file.doubtful.sorted().map(String.init))
-            reading.remarks = [
-                "line \(lines): a value such as yes, off or 0644\(isExact ? "" : " (without --values exact, also True or .5)") stays text, although some readers of YAML give it a type; write true, false or a decimal number, or add quotes"
-            ]
+        reading.lines = file.lines
+        let doubts = Doubt.allCases.compactMap { doubt in
+            file.doubtful[doubt].map {
+                "line \(shortList($0.sorted().map(String.init))): \(doubt.rawValue)"
+            }
         }
-        reading.remarks += file.names.remarks
+        guard doubts.isEmpty else { throw AviaryError(.usage, doubts.joined(separator: "\n")) }
+        reading.remarks = file.names.remarks
         return reading
     }
 
@@ -63,6 +70,7 @@ struct YAMLFile {
         -> Document
     {
         if node.isEmpty { emptyKeys.insert(key) }
+        lines[key] = node.line
         switch node.content {
         case .mapping(let members):
             names.check(members.map { $0.0 }, numbers: numbers)
@@ -80,12 +88,9 @@ struct YAMLFile {
         case .scalar(let text, _):
             switch try json(node) {
             case .null: return Document([], kind: .null)
-            case .number(let literal) where isExact || literal == text:
-                return Document(Array(literal.utf8), kind: .literal)
-            case .number: doubtful.insert(node.line)
-            default: break
+            case .number(let literal): return Document(Array(literal.utf8), kind: .literal)
+            default: return Document(Array(text.utf8))
             }
-            return Document(Array(text.utf8))
         }
     }
 
@@ -101,7 +106,11 @@ struct YAMLFile {
                         .init(key: name, value: try json(value))
                     }))
         case .scalar(let text, let isPlain):
-            if node.tag == "binary" { doubtful.insert(node.line) }
+            if node.tag == "binary" {
+                throw node.syntaxError(
+                    "a list is stored as JSON, which has no bytes; remove !!binary to keep the Base64 text"
+                )
+            }
             guard node.tag.map(["int", "float", "bool", "null"].contains) ?? isPlain else {
                 return .text(text)
             }
@@ -110,8 +119,10 @@ struct YAMLFile {
                 return .number(text.lowercased())
             }
             if JSONParser.isLiteral(Array(text.utf8)) { return .number(text) }
-            if isExact, let number = Self.decimal(text) { return .number(number) }
-            if Self.isAmbiguous(text) { doubtful.insert(node.line) }
+            if let number = Self.decimal(text) { return .number(number) }
+            if let doubt = Self.doubt(about: text) {
+                doubtful[doubt, default: []].insert(node.line)
+            }
             return .text(text)
         }
     }
@@ -130,10 +141,15 @@ struct YAMLFile {
             && JSONParser.isLiteral(Array(number.utf8)) ? number : nil
     }
 
-    private static func isAmbiguous(_ text: String) -> Bool {
-        guard text.utf8.count < 40 else { return false }
+    private static func doubt(about text: String) -> Doubt? {
+        guard text.utf8.count < 40 else { return nil }
+        if ["yes", "no", "on", "off"].contains(text.lowercased()) { return .boolean }
         let bare = text.lowercased().dropFirst("+-".contains(text.first ?? " ") ? 1 : 0)
-        return ["yes", "no", "on", "off", ".inf", ".nan"].contains(bare) || decimal(text) != nil
-            || bare.first?.isNumber == true && Double(bare.filter { $0 != "_" && $0 != "b" }) != nil
+        let digits = bare.filter { $0 != "_" }
+        let isNumber =
+            [".inf", ".nan"].contains(bare)
+            || digits.hasPrefix("0b") && UInt64(digits.dropFirst(2), radix: 2) != nil
+            || bare.first?.isNumber == true && Double(digits) != nil
+        return isNumber ? .number : nil
     }
 }

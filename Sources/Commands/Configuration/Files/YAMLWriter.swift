@@ -2,10 +2,6 @@ import JSON
 
 /// Writes the few forms of YAML that a document needs. Yams writes no tags, and binary values need one.
 struct YAMLWriter {
-    /// Whether the document has only strings. A text that looks like a number, a boolean or a list then
-    /// leaves as one.
-    let infersTypes: Bool
-
     /// The text, without a newline at its end.
     func text(of document: Document) -> String {
         lines(of: value(of: document)).joined(separator: "\n")
@@ -21,17 +17,12 @@ struct YAMLWriter {
         }
         if document.kind == .null { return .null }
         let text = document.value ?? []
-        guard document.kind == .literal || infersTypes && JSONParser.isLiteral(text) else {
+        guard document.kind == .literal else {
             return .string(text)
         }
         // An array with a name twice has no form in YAML.
         if text.first == UInt8(ascii: "[") { return (try? JSONParser.parse(text)) ?? .string(text) }
-        let literal = String(decoding: text, as: UTF8.self)
-        // A text such as 12e345 is more often a hash than a number.
-        let isHash =
-            document.kind == .string && Bool(literal) == nil && Int(literal) == nil
-            && !literal.contains(".")
-        return isHash ? .string(text) : .number(literal)
+        return .number(String(decoding: text, as: UTF8.self))
     }
 
     private func lines(of value: JSONValue) -> [String] { block(value) ?? [Self.scalar(value)] }
@@ -43,10 +34,7 @@ struct YAMLWriter {
             return items.flatMap { lines(of: $0).enumerated().map { ($0 == 0 ? "- " : "  ") + $1 } }
         case .object(let object) where !object.members.isEmpty:
             return object.members.flatMap { member -> [String] in
-                let plain = String(decoding: member.key, as: UTF8.self)
-                let name =
-                    infersTypes && Int(plain).map(String.init) == plain
-                    ? plain : Self.scalar(.string(member.key))
+                let name = Self.scalar(.string(member.key))
                 // YAML limits the length of a name without `?`.
                 let (first, start): ([String], String) =
                     name.utf8.count > 1_000 ? (["? " + name], ":") : ([], name + ":")
