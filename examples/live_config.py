@@ -1,5 +1,5 @@
 from aviary import Aviary
 
-with Aviary(values="exact") as aviary:  # AVIARY_ENDPOINTS, AVIARY_TOKEN and AVIARY_CACERT
+with Aviary() as aviary:  # AVIARY_ENDPOINTS, AVIARY_TOKEN and AVIARY_CACERT
     for config in aviary.live("/app"):
         print(config, flush=True)

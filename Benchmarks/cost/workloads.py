@@ -58,7 +58,7 @@ def put_with_new_key(key: int) -> bytes:
 
 
 def read_document(_: int) -> bytes:
-    return message("GET", DOCUMENT + GET_QUERY + "&values=text", CLIENT_FIELDS)
+    return message("GET", DOCUMENT + GET_QUERY + "&values=exact", CLIENT_FIELDS)
 
 
 def patch(values: int, *, if_match: bool = False) -> Callable[[int], bytes]:
@@ -66,7 +66,7 @@ def patch(values: int, *, if_match: bool = False) -> Callable[[int], bytes]:
         changes = {f"setting_{first + i:05}": CHANCE.randbytes(8).hex() for i in range(values)}
         fields = keyed() | {"Content-Type": "application/json"}
         fields |= {"If-Match": "{tag}"} if if_match else {}
-        return message("PATCH", DOCUMENT + "?values=text", fields, json.dumps(changes).encode())
+        return message("PATCH", DOCUMENT + "?values=exact", fields, json.dumps(changes).encode())
 
     return request
 

@@ -13,7 +13,7 @@ extension EnsembleClient {
     ///   - timeout: The limit of a call. A write may take 3 s more.
     ///   - keepsOrder: Subscriptions and registrations try the nodes in the given order, and not in a
     ///     random one. By default, whether AVIARY_KEEP_ORDER is 1.
-    ///   - values: The default of `values` for documents; by default AVIARY_VALUES, or else `text`.
+    ///   - values: The default of `values` for documents; by default AVIARY_VALUES, or else `exact`.
     ///   - onTrouble: Hears of outages that are waited out. By default, they go to standard error.
     /// - Throws: `usage` if an address is malformed, or the token file cannot be read.
     public convenience init(
@@ -31,7 +31,7 @@ extension EnsembleClient {
             in: .whitespacesAndNewlines)
         let form = values ?? exported.flatMap(DocumentValue.Form.init)
         if form == nil, exported != nil {
-            throw AviaryError(.usage, "AVIARY_VALUES must be text, json or exact")
+            throw AviaryError(.usage, "AVIARY_VALUES must be exact or text")
         }
         try self.init(
             Endpoint.parseList(list, prefersTLS: cacert != nil || certificate != nil),

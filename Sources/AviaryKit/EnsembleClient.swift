@@ -88,9 +88,6 @@ public final class EnsembleClient: Sendable {
     /// For how long a request is tried again.
     var timeout: Duration { settings.timeout }
 
-    /// The default of `values` for documents; nil if none is set.
-    var defaultForm: DocumentValue.Form? { settings.values }
-
     /// Hears of trouble that the client deals with by itself.
     var report: @Sendable (String) -> Void { settings.report }
 
@@ -103,7 +100,17 @@ public final class EnsembleClient: Sendable {
     var preferredEndpoint: Endpoint? { memory.withLock { $0.order.first }.map { endpoints[$0] } }
 
     func valueForm(_ stated: DocumentValue.Form?) -> DocumentValue.Form {
-        stated ?? defaultForm ?? .text
+        stated ?? settings.values ?? .exact
+    }
+
+    /// The parameter `values` of a write. A value that was read as text would lose its type.
+    func formOfWrite(_ stated: DocumentValue.Form?) throws(AviaryError) -> String {
+        guard valueForm(stated) == .exact else {
+            throw AviaryError(
+                .usage, code: "bad-parameter",
+                "the view text is only for reading; write with values: .exact")
+        }
+        return DocumentValue.Form.exact.rawValue
     }
 
     /// Returns the first answer that is not a temporary failure.

@@ -36,7 +36,7 @@ export { AviaryError, LongNumber, sleep }
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
 /** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
 /** @typedef {import('./client/exchange.js').ACL} ACL */
-/** @typedef {{ values?: 'text' | 'json' | 'exact' }} Form With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type. */
+/** @typedef {{ values?: 'text' | 'exact' }} Form With `exact`, every value keeps its type. `text` is a view with strings, only for reading. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
 /** @typedef {import('./client/exchange.js').Request} Request */
@@ -225,7 +225,7 @@ export class Aviary {
    */
   updateDocument(path, change, options = {}) {
     return untilWritten(options.signal, async () => {
-      const old = await this.getDocument(path, { values: options.values, signal: options.signal })
+      const old = await this.getDocument(path, { values: this.formOfWrite(options), signal: options.signal })
       const value = await change(old && old.value)
       if (value == null) throw new TypeError('The function must return the new document.')
       return this.putDocument(path, value, { ...options, ifMatch: old?.tag ?? '"0"' }).catch(conflict('precondition-failed'))
@@ -333,7 +333,17 @@ export class Aviary {
   writeDocument(method, path, value, options = {}) {
     const canDelete = method === 'PUT' && Boolean(options.ifMatch)
     const body = isRaw(value) ? value : this.documents.encode(path, value, canDelete)
-    return this.write(method, 'documents' + escapePath(path), body, options, { values: options.values ?? this.sender.values })
+    return this.write(method, 'documents' + escapePath(path), body, options, { values: this.formOfWrite(options) })
+  }
+
+  /**
+   * A value that was read as text would lose its type.
+   * @private
+   * @param {Form} options
+   */
+  formOfWrite({ values = this.sender.values }) {
+    if (values !== 'exact') throw new TypeError(`A document is written with values: 'exact', not '${values}'.`)
+    return values
   }
 
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */

@@ -61,7 +61,7 @@ static void readDocument(Client *client) {
     Link *link = freeLink(client);
     char *end = link->request;
     int wait = client->state.status ? 10 : 0;
-    end += sprintf(end, "GET /v1/documents/fleet?values=text&consistency=%s HTTP/1.1\r\n",
+    end += sprintf(end, "GET /v1/documents/fleet?values=exact&consistency=%s HTTP/1.1\r\n",
                    client->mayReadLocally ? "local" : "linearizable");
     if (client->mayReadLocally) end += sprintf(end, "Aviary-Min-Zxid: %016lx\r\n", client->state.zxid);
     if (wait) {

@@ -26,14 +26,18 @@ struct ConfigCache: Sendable {
         guard let json = try JSONTree(Array(content)).members, let document = json["document"],
             let zxid = json["zxid"]?.string, zxid.count == 16, UInt64(zxid, radix: 16) != nil
         else { throw AviaryError(.other, "it is damaged") }
-        guard json["path"]?.string == path, json["values"]?.string == values.rawValue else {
-            throw AviaryError(.other, "it is for another path or other values")
+        guard json["path"]?.string == path else {
+            throw AviaryError(.other, "it is for another path")
         }
         let sources = (json["endpoints"]?.string ?? "").split(separator: ",").map(String.init)
         guard sources.contains(where: { endpoints.contains($0) }) else {
             throw AviaryError(.other, "it comes from other nodes")
         }
-        return State(document: document, zxid: zxid, ensemble: json["ensemble"]?.string)
+        let isSameView = (json["values"]?.string == "text") == (values == .text)
+        return State(
+            document: isSameView || document.members?.isEmpty == true
+                ? document : document.converted(to: values), zxid: zxid,
+            ensemble: json["ensemble"]?.string)
     }
 
     func save(_ state: State) throws {
@@ -71,4 +75,27 @@ struct ConfigCache: Sendable {
     }
 
     private var systemError: AviaryError { AviaryError(.other, String(cString: strerror(errno))) }
+}
+
+extension JSONTree {
+    /// This state of the other view. Texts get the types that they spell.
+    fileprivate func converted(to view: DocumentValue.Form) -> JSONTree {
+        if case .object(let members) = self, !members.isEmpty {
+            return .object(members.map { ($0.name, $0.value.converted(to: view)) })
+        }
+        if view == .text { return .string(string ?? (isNull || members != nil ? "" : json)) }
+        // A text that is no JSON stays a string.
+        guard let string, string.utf8.first ?? 0 > 0x20, string.utf8.last ?? 0 > 0x20,
+            let spelled = try? JSONTree(Array(string.utf8)), spelled.string == nil,
+            spelled.members == nil, !spelled.isNull, Self.isStrict(string)
+        else { return self }
+        return spelled
+    }
+
+    /// `JSONTree` also reads numbers such as `007`, which JSON does not allow.
+    private static func isStrict(_ text: String) -> Bool {
+        text.first == "["
+            || text.wholeMatch(of: #/true|false|-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?/#)
+                != nil
+    }
 }

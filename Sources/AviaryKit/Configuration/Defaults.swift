@@ -21,16 +21,3 @@ extension JSONTree {
             present + missing.map { (name: $0.key, value: $0.value) }.sorted { $0.name < $1.name })
     }
 }
-
-extension DocumentValue {
-    /// The paths at which a document has text in place of this default's boolean, number or list.
-    func pathsTurnedToText(in document: DocumentValue?, at path: String) -> [String] {
-        switch self {
-        case .object(let members):
-            members.flatMap { $1.pathsTurnedToText(in: document?[$0], at: "\(path)/\($0)") }
-                .sorted()
-        case .bool, .integer, .number, .array: document?.text == nil ? [] : [path]
-        case .text, .null: []
-        }
-    }
-}

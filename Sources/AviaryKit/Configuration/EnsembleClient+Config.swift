@@ -1,5 +1,3 @@
-import Synchronization
-
 extension EnsembleClient {
     /// Follows a document in the background.
     ///
@@ -38,27 +36,12 @@ extension EnsembleClient {
     ) throws(AviaryError) -> AviaryConfig<Value> {
         let form = valueForm(values)
         let filling = fill ? try JSONTree(default: fallback) : nil
-        // Types of the program's own convert text by themselves.
-        let expected = Mutex(values ?? defaultForm == nil ? fallback as? DocumentValue : nil)
         return AviaryConfig(
             try ConfigFollower(
                 client: withRandomNodeOrder(), path: path, fallback: fallback, values: form,
                 cache: cache
-            ) { [report] tree in
-                let value = try decode(
-                    tree.fillingDefaults(from: filling).decoded(as: Document.self, form))
-                let paths =
-                    expected.withLock {
-                        $0?.pathsTurnedToText(in: value as? DocumentValue, at: path)
-                    }
-                    ?? []
-                if !paths.isEmpty {
-                    expected.withLock { $0 = nil }
-                    report(
-                        "text replaces the default's type at \(paths.prefix(8).joined(separator: ", ")); use values: .exact or AVIARY_VALUES=exact"
-                    )
-                }
-                return value
+            ) { tree in
+                try decode(tree.fillingDefaults(from: filling).decoded(as: Document.self))
             })
     }
 }

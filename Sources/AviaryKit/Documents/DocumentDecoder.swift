@@ -1,15 +1,15 @@
 import Foundation
 
 extension JSONTree {
-    /// A znode has only text. So if the types of JSON do not fit, the type of each field decides.
+    /// If the types of JSON do not fit, the type of each field decides.
     func decoded<Value: Decodable>(
-        as type: Value.Type, _ form: DocumentValue.Form
+        as type: Value.Type
     ) throws(AviaryError) -> Value {
         do {
             do {
                 return try DocumentDecoder(tree: self, converts: false).decode(
                     type)
-            } catch is DecodingError where form != .exact {
+            } catch is DecodingError {
                 return try DocumentDecoder(tree: self, converts: true).decode(
                     type)
             }

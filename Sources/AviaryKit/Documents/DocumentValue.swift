@@ -11,9 +11,8 @@ public enum DocumentValue: Codable, Equatable, Sendable {
     /// In a patch, this deletes a znode.
     case null
 
-    /// With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the
-    /// read, every value comes back with its type.
-    public enum Form: String, Sendable { case text, json, exact }
+    /// With `exact`, every value comes back with its type. `text` is a view with strings, only for reading.
+    public enum Form: String, Sendable { case text, exact }
 
     /// The member of this name; nil if it is missing, or if this is no object.
     public subscript(name: String) -> DocumentValue? {

@@ -26,7 +26,7 @@ extension EnsembleClient {
             }
             guard let answer else { return ([], poller) }
             do throws(AviaryError) {
-                return ([try JSONTree(answer.body).decoded(as: Value.self, values)], poller)
+                return ([try JSONTree(answer.body).decoded(as: Value.self)], poller)
             } catch {
                 self.report("\(path): \(error); waiting for the next change")
                 return ([], poller)

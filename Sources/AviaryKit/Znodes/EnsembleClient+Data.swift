@@ -157,7 +157,7 @@ extension EnsembleClient {
         let tree = try JSONTree(answer.body)
         try tree.requireDistinctNames()
         if values != .text { spellings.remember(tree, at: path) }
-        return (try tree.decoded(as: type, values), answer.tag ?? "", answer.zxid)
+        return (try tree.decoded(as: type), answer.tag ?? "", answer.zxid)
     }
 
     /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
@@ -179,7 +179,7 @@ extension EnsembleClient {
         try await write(
             Request(
                 .PUT, "documents", at: path,
-                ["acl": acl?.aclQueryValue(), "values": (values ?? defaultForm)?.rawValue]
+                ["acl": acl?.aclQueryValue(), "values": formOfWrite(values)]
             ).with(body: spellings.json(of: value, at: path)),
             tag: ifMatch, fence: fence)
     }
@@ -203,7 +203,7 @@ extension EnsembleClient {
         try await write(
             Request(
                 .PATCH, "documents", at: path,
-                ["acl": acl?.aclQueryValue(), "values": (values ?? defaultForm)?.rawValue]
+                ["acl": acl?.aclQueryValue(), "values": formOfWrite(values)]
             ).with(
                 body: spellings.json(of: changes, at: path)), tag: ifMatch, fence: fence)
     }

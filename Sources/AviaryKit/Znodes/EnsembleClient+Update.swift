@@ -44,14 +44,13 @@ extension EnsembleClient {
         values: DocumentValue.Form? = nil,
         fence: String? = nil, _ change: (Value?) async throws -> Value
     ) async throws -> Value {
-        let values = valueForm(values)
-        let request = try Request(.PUT, "documents", at: path, ["values": values.rawValue])
+        let request = try Request(.PUT, "documents", at: path, ["values": formOfWrite(values)])
         var backoff = Backoff(step: .milliseconds(10))
         while true {
-            let answer = try await read(Request(document: path, values))
+            let answer = try await read(Request(document: path, .exact))
             let old = try answer.map { try JSONTree($0.body) }
             try old?.requireDistinctNames()
-            let new = try await change(old?.decoded(as: type, values))
+            let new = try await change(old?.decoded(as: type))
             let json = try JSONTree(Request.json(new)).keepingNumbers(of: old).json
             if try await compareAndSwap(
                 request.with(body: Array(json.utf8)), tag: answer?.requiredTag(), fence: fence)

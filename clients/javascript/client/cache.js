@@ -41,9 +41,10 @@ export class Cache {
       if (!text) return null
       const { ensemble, endpoints, path, values, zxid, document } = parse(text).value
       if (!/^[0-9a-f]{16}$/.test(zxid) || !document || typeof document !== 'object') throw new Error('it is damaged')
-      if (path !== this.source.path || values !== this.source.values) throw new Error('it is for another path or other values')
+      if (path !== this.source.path) throw new Error('it is for another path')
       if (!this.source.endpoints.split(',').some(node => `${endpoints}`.split(',').includes(node))) throw new Error('it comes from other nodes')
-      return { ensemble, zxid, document }
+      const isSameView = (values === 'text') === (this.source.values === 'text')
+      return { ensemble, zxid, document: isSameView ? document : converted(document, this.source.values) }
     } catch (error) {
       this.warn('used', error)
       return null
@@ -87,4 +88,23 @@ export class Cache {
     if (!this.files.statSync(this.file).isFile()) throw new Error('it is not a regular file')
     return this.files.readFileSync(this.file, 'utf8')
   }
+}
+
+/**
+ * An object of the other view. Its texts get the types that they spell.
+ * @param {object} folder
+ * @param {string} view
+ * @returns {object}
+ */
+function converted(folder, view) {
+  return Object.fromEntries(Object.entries(folder).map(([name, value]) => {
+    const isObject = typeof value === 'object' && !Array.isArray(value)
+    if (isObject) return [name, Object.keys(value ?? {}).length ? converted(value, view) : '']
+    if (view === 'text') return [name, typeof value === 'string' ? value : JSON.stringify(value)]
+    try {
+      return [name, /^(true|false|-?\d\S*|\[.*\])$/s.test(value) ? JSON.parse(value) : value]
+    } catch {
+      return [name, value]
+    }
+  }))
 }

@@ -1,5 +1,5 @@
 import { Cache, newestFirst } from './cache.js'
-import { filled, turnedToText } from './defaults.js'
+import { filled } from './defaults.js'
 import { AviaryError } from './error.js'
 import { escapePath } from './exchange.js'
 import { stringify } from './json.js'
@@ -12,7 +12,7 @@ import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 /** @typedef {import('./cache.js').State} State */
 /**
  * @template T
- * @typedef {{ default?: T, values?: 'text' | 'json' | 'exact', decode?: (document: any) => T, cache?: string,
+ * @typedef {{ default?: T, values?: 'text' | 'exact', decode?: (document: any) => T, cache?: string,
  *   fill?: boolean, signal?: AbortSignal }} Options
  */
 
@@ -52,8 +52,6 @@ export class Config {
     this.documents = documents
     /** @private */
     this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fill, fallback: this.value }
-    /** @private True until the first warning, if no mode is set. */
-    this.warnsOfText = !values
     /** @private The JSON behind `value`; empty for the default. */
     this.shown = ''
     /** @private Whether `shown` is a node's text, which can be compared with the next one as it is. */
@@ -112,7 +110,7 @@ export class Config {
   async run(bell, file) {
     const { signal } = this.end
     if (file) {
-      const { path, values = 'text' } = this.source
+      const { path, values } = this.source
       const warn = (/** @type {string} */ message) => this.warn('cache', message)
       const files = readyFiles ?? await loadFiles().catch(() => warn('A cache file needs Node.'))
       if (files) this.cache = new Cache(files, file, { endpoints: this.sender.nodes.join(), path, values }, warn)
@@ -235,14 +233,8 @@ export class Config {
 
   /** @private @param {any} document */
   decoded(document) {
-    const { decode, fill, fallback, path } = this.source
-    const value = decode(fill ? filled(document, fallback) : document)
-    const paths = this.warnsOfText ? turnedToText(value, fallback, path.replace(/\/$/, '')) : []
-    if (paths.length) {
-      this.warnsOfText = false
-      this.warn('values', `Text replaces the default's type at ${paths.slice(0, 8).join(', ')}. Use values: 'exact' or AVIARY_VALUES=exact.`)
-    }
-    return value
+    const { decode, fill, fallback } = this.source
+    return decode(fill ? filled(document, fallback) : document)
   }
 
   /** @private @param {T} value @param {string} json */

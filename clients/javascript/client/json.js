@@ -76,7 +76,7 @@ export class Documents {
   }
 
   /** @param {string} path @param {string | import('./patch.js').PatchedText} json @param {string} values */
-  decode(path, json, values = 'text') {
+  decode(path, json, values) {
     // Such a read has no numbers, so it says nothing about their spellings.
     if (values === 'text') return typeof json === 'string' ? JSON.parse(json) : json.parsed().value
     const { value, spellings } = typeof json === 'string' ? parse(json) : json.parsed()

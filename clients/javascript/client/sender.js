@@ -19,7 +19,7 @@ import { expiryOf, longestTokenWait, readToken, sharedCalls, tokenChanges, token
  * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
  * @property {boolean} [keepOrder] Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER.
- * @property {'text' | 'json' | 'exact'} [values] The default of `values` for documents; by default AVIARY_VALUES, or else `text`.
+ * @property {'text' | 'exact'} [values] The default of `values` for documents; by default AVIARY_VALUES, or else `exact`.
  * @property {RequestCredentials} [credentials] `same-origin` lets a browser send its certificate.
  */
 
@@ -84,8 +84,8 @@ export class Sender {
     this.reportedFailure = null
     this.canGetToken = Boolean(this.tokenFile || this.tokenFunction)
     this.token = this.tokenFile || typeof token === 'function' ? null : tokenIn(token ?? variable)
-    this.values = /** @type {Options['values']} */ (values ?? (environment.AVIARY_VALUES?.trim().toLowerCase() || undefined))
-    if (![undefined, 'text', 'json', 'exact'].includes(this.values)) throw new TypeError('values and AVIARY_VALUES are text, json or exact.')
+    this.values = /** @type {'text' | 'exact'} */ (values ?? (environment.AVIARY_VALUES?.trim().toLowerCase() || 'exact'))
+    if (!['text', 'exact'].includes(this.values)) throw new TypeError('values and AVIARY_VALUES are exact or text.')
     this.timeout = timeout
     this.credentials = credentials
     this.onTrouble = onTrouble ?? (error => console.warn(`Aviary${error.code === 'unavailable' ? ' keeps trying' : ''}: ${error.message}`))

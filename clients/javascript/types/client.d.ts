@@ -17,7 +17,7 @@
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
 /** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
 /** @typedef {import('./client/exchange.js').ACL} ACL */
-/** @typedef {{ values?: 'text' | 'json' | 'exact' }} Form With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type. */
+/** @typedef {{ values?: 'text' | 'exact' }} Form With `exact`, every value keeps its type. `text` is a view with strings, only for reading. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
 /** @typedef {import('./client/exchange.js').Request} Request */
@@ -255,6 +255,12 @@ export class Aviary {
     private read;
     /** @private @param {string} method @param {string} path @param {object} value @param {Writing & Form} options */
     private writeDocument;
+    /**
+     * A value that was read as text would lose its type.
+     * @private
+     * @param {Form} options
+     */
+    private formOfWrite;
     /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
     private write;
 }
@@ -335,10 +341,10 @@ export type Writing = {
 };
 export type ACL = import('./client/exchange.js').ACL;
 /**
- * With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type.
+ * With `exact`, every value keeps its type. `text` is a view with strings, only for reading.
  */
 export type Form = {
-    values?: 'text' | 'json' | 'exact';
+    values?: 'text' | 'exact';
 };
 export type Lock = import('./client/coordination.js').Lock;
 export type Holding = import('./client/coordination.js').Options;

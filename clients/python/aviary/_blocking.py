@@ -146,11 +146,11 @@ class Aviary:
         fence: str | None = None,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
-        turn = 0
+        values, turn = self._client._mode_of_write(values), 0
         while True:
             old = self.get_document(path, values=values)
             new = function(old.value if old else None)
-            if written := self._swap(path, old, new, self._client._mode(values), fence, turn):
+            if written := self._swap(path, old, new, values, fence, turn):
                 return written
             turn += 1
 

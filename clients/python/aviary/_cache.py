@@ -6,6 +6,7 @@ import re
 import tempfile
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -45,13 +46,15 @@ class Cache:
         try:
             self._check_kind()
             saved = loads(self.file.read_bytes())
-            if (saved["path"], saved["values"]) != (self.path, self.values):
-                raise ValueError("it is for another path or other values")
+            if saved["path"] != self.path:
+                raise ValueError("it is for another path")
             if not set(str(saved["endpoints"]).split(",")) & set(self.nodes):
                 raise ValueError("it comes from other nodes")
             document, zxid = saved["document"], saved["zxid"]
             if not isinstance(document, dict) or not re.fullmatch("[0-9a-f]{16}", zxid):
                 raise ValueError("it is damaged")
+            if (saved["values"] == "text") != (self.values == "text"):
+                document = {key: _converted(each, self.values) for key, each in document.items()}
             return State(document, zxid, saved["ensemble"])
         except FileNotFoundError:
             return None
@@ -110,3 +113,15 @@ class Cache:
                     raise ValueError("the file is not a cache")
         elif self.file.exists():
             raise ValueError("it is not a regular file")
+
+
+def _converted(value: Any, view: str) -> Any:
+    """A value of the other view. A text gets the type that it spells."""
+    if isinstance(value, dict) and value:
+        return {key: _converted(each, view) for key, each in value.items()}
+    if view == "text":
+        return value if isinstance(value, str) else "" if value in (None, {}) else dumps(value)
+    if isinstance(value, str) and re.fullmatch(r"true|false|-?[0-9]\S*|\[.*\]", value, re.DOTALL):
+        with suppress(ValueError):
+            return loads(value)
+    return value

@@ -160,7 +160,8 @@ class AsyncAviary:
     ) -> Document | None:
         """Returns the subtree `path` as one object, or None if it does not exist.
 
-        `values` selects the types, and `local` needs no quorum. Fails with `document-too-large`.
+        With `values="text"`, all values are strings. `local` needs no quorum. Fails with
+        `document-too-large`.
         """
         answer = await self._read("documents", path, local, values=self._mode(values))
         if not answer:
@@ -179,10 +180,10 @@ class AsyncAviary:
     ) -> Written:
         """Replaces the subtree `path` with `value`. To delete znodes, it needs `if_match`.
 
-        `values="exact"` stores the types too. The result and errors are those of `set`.
+        The result and errors are those of `set`.
         """
         return await self._write(
-            "PUT", "documents" + escape(path), value, how, values=self._mode(values)
+            "PUT", "documents" + escape(path), value, how, values=self._mode_of_write(values)
         )
 
     async def patch_document(
@@ -195,7 +196,7 @@ class AsyncAviary:
     ) -> Written:
         """Like `put_document`, but merges `changes` into the subtree; None deletes."""
         return await self._write(
-            "PATCH", "documents" + escape(path), changes, how, values=self._mode(values)
+            "PATCH", "documents" + escape(path), changes, how, values=self._mode_of_write(values)
         )
 
     async def update(
@@ -227,12 +228,12 @@ class AsyncAviary:
         fence: str | None = None,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
-        turn = 0
+        values, turn = self._mode_of_write(values), 0
         while True:
             old = await self.get_document(path, values=values)
             result = function(old.value if old else None)
             new = await result if isawaitable(result) else result
-            if written := await self._swap(path, old, new, self._mode(values), fence, turn):
+            if written := await self._swap(path, old, new, values, fence, turn):
                 return written
             turn += 1
 
@@ -348,7 +349,13 @@ class AsyncAviary:
         )
 
     def _mode(self, stated: Values | None) -> Values:
-        return stated or self._connection.values or "text"
+        return stated or self._connection.values or "exact"
+
+    def _mode_of_write(self, stated: Values | None) -> Values:
+        """A value that was read as text would lose its type."""
+        if (mode := self._mode(stated)) != "exact":
+            raise ValueError(f'a document is written with values="exact", not {mode!r}')
+        return mode
 
     def _follower(
         self,
@@ -359,7 +366,7 @@ class AsyncAviary:
         file: str | os.PathLike[str] | None,
         fill: bool,
     ) -> Follower:
-        decode = Decoder(path, default, decode, fill, warns=not (values or self._connection.values))
+        decode = Decoder(default, decode, fill)
         values = self._mode(values)
         nodes = self._connection.nodes
         cache = Cache(Path(os.path.realpath(file)), nodes, path, values) if file else None

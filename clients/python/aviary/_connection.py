@@ -24,9 +24,8 @@ from ._values import AviaryError
 
 _HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "aviary-client (Python)"}
 
-# With "json", numbers, booleans and arrays are not strings. With "exact" on the write and the read,
-# every value comes back with its type.
-Values = Literal["text", "json", "exact"]
+# With "exact", every value comes back with its type. "text" is a view with strings, for reading.
+Values = Literal["text", "exact"]
 
 
 class Options(TypedDict, total=False):
@@ -43,7 +42,7 @@ class Options(TypedDict, total=False):
     keep_order: bool
     """Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER."""
     values: Values | None
-    """The default of `values` for documents; by default AVIARY_VALUES, or else "text"."""
+    """The default of `values` for documents; by default AVIARY_VALUES, or else "exact"."""
 
 
 @dataclass(frozen=True)
@@ -109,7 +108,7 @@ class Connection:
         self.keeps_order = options.get("keep_order", os.environ.get("AVIARY_KEEP_ORDER") == "1")
         values = options.get("values") or os.environ.get("AVIARY_VALUES", "").strip().lower()
         if values and values not in get_args(Values):
-            raise ValueError(f"values and AVIARY_VALUES are text, json or exact, not {values!r}")
+            raise ValueError(f"values and AVIARY_VALUES are exact or text, not {values!r}")
         self.values = cast(Values | None, values or None)
         try:
             tls = options.get("tls") or ssl.create_default_context(cafile=cacert)

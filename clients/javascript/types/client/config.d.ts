@@ -26,8 +26,6 @@ export class Config<T> {
     private documents;
     /** @private */
     private source;
-    /** @private True until the first warning, if no mode is set. */
-    private warnsOfText;
     /** @private The JSON behind `value`; empty for the default. */
     private shown;
     /** @private Whether `shown` is a node's text, which can be compared with the next one as it is. */
@@ -98,7 +96,7 @@ export class Config<T> {
 export type State = import('./cache.js').State;
 export type Options<T> = {
     default?: T | undefined;
-    values?: "text" | "json" | "exact" | undefined;
+    values?: "text" | "exact" | undefined;
     decode?: ((document: any) => T) | undefined;
     cache?: string | undefined;
     fill?: boolean | undefined;

@@ -29,7 +29,7 @@ export class Documents {
     /** @private @type {Map<string, Spellings>} For copies of a value. The oldest read comes first. */
     private byPath;
     /** @param {string} path @param {string | import('./patch.js').PatchedText} json @param {string} values */
-    decode(path: string, json: string | import('./patch.js').PatchedText, values?: string): any;
+    decode(path: string, json: string | import('./patch.js').PatchedText, values: string): any;
     /** @param {string} path @param {object} value @param {boolean} canDelete */
     encode(path: string, value: object, canDelete: boolean): string;
 }

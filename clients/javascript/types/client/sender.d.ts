@@ -20,7 +20,7 @@ export class Sender {
     private reportedFailure;
     canGetToken: boolean;
     token: string | null;
-    values: "text" | "json" | "exact" | undefined;
+    values: "text" | "exact";
     timeout: number;
     credentials: RequestCredentials;
     onTrouble: (error: AviaryError) => void;
@@ -180,9 +180,9 @@ export type Options = {
      */
     keepOrder?: boolean | undefined;
     /**
-     * The default of `values` for documents; by default AVIARY_VALUES, or else `text`.
+     * The default of `values` for documents; by default AVIARY_VALUES, or else `exact`.
      */
-    values?: "text" | "json" | "exact" | undefined;
+    values?: "text" | "exact" | undefined;
     /**
      * `same-origin` lets a browser send its certificate.
      */
