@@ -22,11 +22,11 @@ import { typeOf } from './notes.js'
  * @param {string} path
  */
 const resource = path => 'documents' + escapePath(path)
-/** The parameter `values` of the editor, of uploads and of downloads. */
+/** The editor, uploads and downloads state this, because a member of 0.8 has another default. */
 const values = 'exact'
 
 /** @param {string} path */
-export const documentURL = path => `/v1/${resource(path)}?values=${values}`
+export const documentURL = path => `/v1/${resource(path)}`
 
 /** @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options */
 export const readDocument = (path, options = {}) => request(resource(path), { ...options, query: { values } })
@@ -35,7 +35,7 @@ export const readDocument = (path, options = {}) => request(resource(path), { ..
  * The document with each znode's text, for `membersOf`.
  * @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options
  */
-export const readTexts = (path, options = {}) => request(resource(path), options)
+export const readTexts = (path, options = {}) => request(resource(path), { ...options, query: { values: 'text' } })
 
 /**
  * The name of a member's znode. A node escapes names that a znode cannot have.

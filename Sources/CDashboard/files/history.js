@@ -5,7 +5,8 @@ import { difference, editList } from './diff.js'
 import { button, empty, failure, h, pathLink, render } from './dom.js'
 import { parentPath, plural, time } from './format.js'
 import { HistoryPages } from './history-pages.js'
-import { noteIn } from './notes.js'
+import { typesBetween } from './keys.js'
+import { noteIn, typeChange } from './notes.js'
 import { maskedIfProtected } from './mask.js'
 import { askToWrite } from './message.js'
 import { askToRollBack } from './rollback.js'
@@ -59,6 +60,9 @@ export function historyView(path, signal) {
     const shown = changes.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, mostShownChanges)
     const query = { path: shown.map(change => change.path), since: before(zxid), include: 'value,previous', limit: 1 }
     const events = await request('events', { signal, query }).then(answer => answer.json.events, error => error.status < 500 ? [] : Promise.reject(error))
+    const eventOf = change => events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
+    const retypings = await Promise.all(shown.map(eventOf).map(event =>
+      event?.type === 'changed' ? typesBetween(event.path, [{ at: before(zxid), znode: event.previous }, { at: zxid, znode: event }], signal).then(typeChange) : null))
     const mayChange = hasRole('owner', path)
     return h('article', { 'data-key': zxid },
       h('header',
@@ -67,15 +71,15 @@ export function historyView(path, signal) {
           button('Undo', () => askToUndo(zxid, onApplied, keepFocus), { 'aria-label': `Undo ${zxid}` }),
           !deleted.has(path) && button('Back to this state', () => askToRollBack({ action: 'Roll back', path, to: zxid, moment: `its state after the change at ${time(moment)}`, onApplied }), { class: 'back', 'aria-label': `Back to this state, ${zxid}` }))),
       message && h('p.message', message),
-      shown.map(change => {
-        const event = events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
+      shown.map((change, n) => {
+        const [event, retyping] = [eventOf(change), retypings[n]]
         const [old, now] = [event?.previous, event].map(value => noteIn(value) ? null : value)
         const isTop = change.type === 'deleted' && !deleted.has(parentPath(change.path))
         return [
-          h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path),
+          h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path), retyping && h('span.tag.warning', retyping),
             mayChange && isTop && button('Restore', () => askToRestore(change, onApplied), { 'aria-label': `Restore ${change.path}` })),
           (event?.forgotten || event?.previous?.forgotten) && h('p.muted', 'An administrator has withdrawn a value of this change.'),
-          (old || now) && maskedIfProtected(event, difference(old, now, 40)),
+          (old || now) && !(retyping && old?.text === now?.text) && maskedIfProtected(event, difference(old, now, 40)),
         ]
       }),
       changes.length > shown.length && h('p.muted', `and ${plural(changes.length - shown.length, 'other znode')}`))

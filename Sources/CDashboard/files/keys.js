@@ -15,7 +15,35 @@ async function readFolder(path) {
 }
 
 /**
- * Plans a new text for a key. A string stays a string if its folder can note that.
+ * Whether this folder, or one above it, is the top of a document.
+ * @param {{ path: string, note: Map<string, unknown> | null }} folder
+ * @returns {Promise<boolean>}
+ */
+const isInDocument = async ({ path, note }) => Boolean(note?.has('.')) ||
+  path !== '/' && hasRole('read', parentPath(path)) && isInDocument(await readFolder(parentPath(path)))
+
+/**
+ * The change of a key's type between two moments of the history, for `typeChange`.
+ * @param {string} path
+ * @param {{ at: string, znode: any }[]} sides The earlier and the later one.
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ types?: string[] }>}
+ */
+export async function typesBetween(path, sides, signal) {
+  if (path === '/' || !sides.every(({ znode }) => typeof znode?.text === 'string' && znode.stat?.numChildren === 0)) return {}
+  const types = await Promise.all(sides.map(async ({ at, znode: { text, stat } }) => {
+    // No note says anything about an ordinary text.
+    if (text && typeOf(text) === 'string') return noteIn({ text }) ? 'object' : 'string'
+    const folder = await request('znodes' + escapePath(parentPath(path)), { signal, patience: 60_000, query: { at } })
+      .catch(error => error.status < 500 ? null : Promise.reject(error))
+    const entry = noteIn(folder?.json)?.get(nameOf(path))
+    return !text && !entry?.type && stat.pzxid > stat.mzxid ? 'object' : typeOf(text, entry)
+  }))
+  return types[0] === types[1] ? {} : { types }
+}
+
+/**
+ * Plans a new text for a key. In a document, a string stays a string if its folder can note that.
  * @param {string} path
  * @param {any} present The znode that the user has seen.
  * @param {string} text
@@ -25,15 +53,13 @@ export async function planEdit(path, present, text) {
   const target = 'znodes' + escapePath(path)
   const headers = { 'If-Match': `"${present.stat.mzxid}"` }
   const saveRaw = () => request(target, { method: 'PUT', body: text, headers })
-  if (present.stat.numChildren) {
-    return { warning: noteIn(present)?.size ? 'The keys of this folder lose their exact types and names.' : '', save: saveRaw }
-  }
+  if (present.stat.numChildren) return { warning: '', save: saveRaw }
   const folder = await readFolder(parentPath(path))
   const entry = folder.note?.get(nameOf(path))
   const before = typeOf(present.text ?? '', entry)
   const after = typeOf(text, entry)
   if (before === after) return { warning: '', save: saveRaw }
-  if (before === 'string' && folder.note && hasRole('write', folder.path)) {
+  if (before === 'string' && folder.note && hasRole('write', folder.path) && await isInDocument(folder)) {
     const patch = JSON.stringify({ [realName(nameOf(path), entry)]: text })
     const preview = await writeDocument('PATCH', folder.path, patch, { dryRun: true })
       .catch(error => error.status < 500 ? null : Promise.reject(error))
@@ -65,6 +91,9 @@ export async function entryOperations(from, to, top, isMove) {
   target.note?.set(nameOf(to), entry)
   return [...new Set([source, target])].flatMap(({ path, znode, note }) => {
     const old = znode.text ?? ''
-    return note && textOf(note) !== old ? [{ op: 'set', path, text: textOf(note), version: znode.stat?.version ?? 0 }] : []
+    if (!note || textOf(note) === old) return []
+    // An empty value would keep the old note.
+    if (!textOf(note)) note.set('.', { type: 'object' })
+    return [{ op: 'set', path, text: textOf(note), version: znode.stat?.version ?? 0 }]
   })
 }

@@ -4,7 +4,9 @@ import { request } from './api.js'
 import { difference } from './diff.js'
 import { ask, empty, failure, field, h, render } from './dom.js'
 import { escapePath, time } from './format.js'
+import { typesBetween } from './keys.js'
 import { maskedIfProtected } from './mask.js'
+import { typeChange } from './notes.js'
 
 /** @typedef {{ zxid: string, type: string, version: number, time: number, author: string | null }} Change */
 
@@ -47,7 +49,13 @@ export async function compareVersions(path, isFolder, isProtected) {
     const read = (/** @type {string} */ at) => request((isFolder ? 'documents' : 'znodes') + escapePath(path), { signal, patience: 60_000, query: { at, values: isFolder && 'exact' } })
       .then(answer => isFolder ? { text: answer.text, protected: answer.headers.has('Aviary-Protected') } : answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
     render(result, empty('Loading…'))
-    Promise.all([read(from.value), read(to.value)]).then(([old, now]) => maskedIfProtected({ path, protected: isProtected || isNowProtected || old?.protected || now?.protected }, difference(old, now)), failure).then(view => signal.aborted || render(result, view))
+    async function show(/** @type {string[]} */ moments) {
+      const [old, now] = await Promise.all(moments.map(read))
+      const retyping = typeChange(await typesBetween(path, [old, now].map((znode, n) => ({ at: moments[n], znode })), signal))
+      const isHidden = isProtected || isNowProtected || old?.protected || now?.protected
+      return [retyping && h('p', h('span.tag.warning', retyping)), !(retyping && old.text === now.text) && maskedIfProtected({ path, protected: isHidden }, difference(old, now))]
+    }
+    show([from.value, to.value]).catch(failure).then(view => signal.aborted || render(result, view))
   }
 
   ask({ title, content: [field('From', from), field('To', to), result] })
