@@ -58,6 +58,8 @@ struct ConfirmedChange {
     let show: (_ preview: JSONValue, _ asJSON: Bool) async -> Bool
     /// What `--dry-run --json` prints of the preview.
     var printed: (JSONValue) -> JSONValue = { $0 }
+    /// Can refuse a preview before it is approved.
+    var check: (_ preview: JSONValue) throws(AviaryError) -> Void = { _ in }
 
     func preview(_ client: EnsembleClient) async throws(AviaryError) -> Answer {
         try await withProgress("comparing") { () throws(AviaryError) in
@@ -109,6 +111,7 @@ struct ConfirmedChange {
         if flags.asJSON, flags.isDryRun { output(json: printed(preview)) }
         let next = flags.next(changesAnything: await show(preview, flags.asJSON))
         if next == .stop { return nil }
+        try check(preview)
         // Without a tag, the question would be in vain.
         _ = try approval.tag(of: answer)
         if next == .ask {

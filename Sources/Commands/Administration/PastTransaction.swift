@@ -93,8 +93,10 @@ struct PastTransaction {
             let note = change.path.parent.flatMap({ notes[$0] })
         else { return }
         let name = Array(change.path.name)
+        let wasEmptied = event["previous"]?["stat"]?.isOfEmptiedFolder == true
         json.previewTypes(
-            old: note.before[name].typeName(of: old), new: note.after[name].typeName(of: new))
+            old: note.before[name].typeName(of: old, isEmptied: wasEmptied),
+            new: note.after[name].typeName(of: new))
     }
 
     /// Adds a row for one key's part of a note whose folder is not listed. It prints no line of its own.

@@ -86,11 +86,12 @@ package struct ConnectionOptions: ParsableArguments {
             from: { () throws(AviaryError) in try Contexts.atStart.get() })
     }
 
-    /// The mode for documents: that of `--values`, of AVIARY_VALUES or of the context. Nil if none is
+    /// The view of documents: that of `--values`, of AVIARY_VALUES or of the context. Nil if none is
     /// set. As for the connection, `--context` wins over the variable.
     func values(stated: Document.Values? = nil) throws(AviaryError) -> Document.Values? {
         if let stated { return stated }
-        let saved = try statedOrSavedConnection().values
+        // Contexts of earlier versions can have the view `json`.
+        let saved = try statedOrSavedConnection().values.map { $0 == "json" ? "exact" : $0 }
         let exported = environment("AVIARY_VALUES")
         guard let text = context == nil ? exported ?? saved : saved ?? exported else { return nil }
         guard
@@ -98,7 +99,7 @@ package struct ConnectionOptions: ParsableArguments {
                 rawValue: text.lowercased().trimmingCharacters(in: .whitespacesAndNewlines))
         else {
             throw AviaryError(
-                .usage, "AVIARY_VALUES, or `values` in the context, must be text, json or exact")
+                .usage, "AVIARY_VALUES, or `values` in the context, must be exact or text")
         }
         return values
     }

@@ -22,17 +22,22 @@ extension EnsembleClient {
         return batch[all: "events"]
     }
 
-    /// The cursor after all writes that were acknowledged so far.
-    func currentCursor(for path: ZnodePath) async throws(AviaryError) -> String {
+    /// Reads znodes from one current state.
+    func read(several paths: [ZnodePath]) async throws(AviaryError) -> JSONValue {
         let request = Request(.POST, "/v1/reads", nil, ["consistency": "linearizable"]).with {
             json in
-            json.objects("operations", elements: [path]) { json, path in
+            json.objects("operations", elements: paths) { json, path in
                 json.member("op", "get")
                 json.member("path", path)
             }
         }
+        return try await send(request.repeatable()).json()
+    }
+
+    /// The cursor after all writes that were acknowledged so far.
+    func currentCursor(for path: ZnodePath) async throws(AviaryError) -> String {
         do {
-            return try await send(request.repeatable()).json()[cell: "zxid"]
+            return try await read(several: [path])[cell: "zxid"]
         } catch  where error.kind == .denied {
             // The subtree may be public, which only a GET can use.
             return try await send(Request(.GET, "/v1/events", nil, ["path": "\(path)"])).json()[
@@ -93,10 +98,8 @@ struct WatchCommand: ClientCommand {
     }
 
     private func followDocument(_ client: EnsembleClient) async throws(AviaryError) {
-        let document = try document.withDefault(of: connection)
-        var follower = DocumentFollower(client, path.path, values: document.values ?? .text)
+        var follower = DocumentFollower(client, path.path, values: try document.view(connection))
         var state: Document? = try await follower.first()
-        if let state { document.warnOfTypes(in: state, tag: follower.tag) }
         while let present = state {
             let text = try document.text(of: present, isCompact: format.json)
             // An empty line shows where a state of several lines ends.

@@ -36,13 +36,9 @@ struct GetCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
-            let document = try document.withDefault(of: connection)
             let answer = try await client.send(
-                freshness.read("/v1/documents", path.path, values: document.values))
-            let whole = try Document(answer)
-            document.warnOfTypes(in: whole, tag: answer.tag)
-            return output(
-                try document.text(of: whole, isCompact: format.json) + [0x0A])
+                freshness.read("/v1/documents", path.path, values: try document.view(connection)))
+            return output(try document.text(of: Document(answer), isCompact: format.json) + [0x0A])
         }
         let znode = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         if format.json { return output(json: znode) }
@@ -56,12 +52,11 @@ struct GetCommand: ClientCommand {
                     return [name, number ?? member.value.string ?? "-"]
                 })
         }
-        let value = znode.znodeValue ?? []
+        var value = znode.znodeValue ?? []
+        // A note is no value for people.
+        if !raw, DocumentNote(value) != nil { value = [] }
         if value.isEmpty, znode["stat"]?["numChildren"] != .integer(0), isatty(STDOUT_FILENO) == 1 {
             printNotice("\(path.path) has no value, but children; -r prints them")
-        }
-        if DocumentNote(value)?.isEmpty == false {
-            printNotice("the value of \(path.path) is a note about its children; -r prints them")
         }
         if raw { output(value) } else { output(value: value) }
     }
@@ -78,7 +73,7 @@ extension Request {
 extension Answer {
     /// The answer to a write of one znode. If the write was repeated and the history no longer has
     /// it, the node sends only the zxid.
-    fileprivate func receipt(_ path: ZnodePath?) throws(AviaryError) -> JSONValue {
+    func receipt(_ path: ZnodePath?) throws(AviaryError) -> JSONValue {
         guard status == 204 else { return try json() }
         if path == nil { printNotice("the znode was created, but no node remembers its name") }
         let known = JSONWriter.object { json in
@@ -86,66 +81,6 @@ extension Answer {
             json.member("zxid", zxid)
         }
         return try Answer(body: known).json()
-    }
-}
-
-struct SetCommand: WritingCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Write a value. Creates the znode and its parents if needed.",
-        discussion: """
-              aviary set /app/color blue
-              aviary set /app/config @config.json
-              date | aviary set /app/deployed -
-              aviary set /app/color red --if-version 3    # status 65 if it has changed
-              aviary set /app/offset -- -5                # a value that begins with a dash
-            """)
-
-    @Argument(help: "The znode.") var path: PathArgument
-    @Argument(help: valueHelp) var value: String?
-    @Option(help: .init("Write only if the znode has this version.", valueName: "n"))
-    var ifVersion: Int32?
-    @Flag(help: "Write only if the znode does not exist.") var ifAbsent = false
-    @OptionGroup var acl: ACLOptions
-    @OptionGroup var format: FormatOptions
-    @OptionGroup var reason: MessageOptions
-    @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func run(_ client: EnsembleClient) async throws(AviaryError) {
-        // Without an argument, an empty input usually comes from a variable that is not set.
-        let bytes = try value == nil && isatty(STDIN_FILENO) == 1 ? [] : readInput(value ?? "-")
-        guard value != nil || !bytes.isEmpty else {
-            throw AviaryError(.usage, "the value is missing; use '' for an empty one")
-        }
-        let request = Request(
-            .PUT, "/v1/znodes", path.path,
-            ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
-        ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
-        let answer = try await client.send(
-            request.with(value: bytes, acl: acl.entries).fenced().once())
-        let receipt = try answer.receipt(path.path)
-        if format.json { output(json: receipt) }
-        if answer.status == 201 { await acl.warnOfFolder(ofNew: path.path, client) }
-        if receipt["stat"]?["numChildren"]?.integer ?? 0 > 0,
-            let zxid = answer.zxid.flatMap({ Zxid(parsing: $0) }),
-            await hasReplacedNote(with: bytes, at: zxid, client)
-        {
-            printNotice(
-                "warning: this has replaced the note of \(path.path), so its keys have lost their exact types and names; `aviary undo \(zxid)` brings them back"
-            )
-        }
-    }
-
-    private func hasReplacedNote(with new: [UInt8], at zxid: Zxid, _ client: EnsembleClient) async
-        -> Bool
-    {
-        do {
-            let read = Request(.GET, "/v1/znodes", path.path, ["at": "\(zxid.previous)"])
-            let old = try await client.send(read, within: .zero).json().znodeValue ?? []
-            return old != new && DocumentNote(old)?.isEmpty == false
-        } catch {
-            // The write has worked, also for a client that may not read the history.
-            return false
-        }
     }
 }
 

@@ -17,6 +17,7 @@ struct DocumentPlanner {
     /// The deepest znode that contains all changes.
     private(set) var top: ZnodePath
     private let change: DocumentChange
+    private let hasRoomForNote: Bool
     private var access: ReadAccess
     /// The size of the paths that were made, which can be far longer than their members.
     private var work: Int = 0
@@ -28,6 +29,7 @@ struct DocumentPlanner {
         self.change = change
         top = change.path
         edit = Edit(basis)
+        hasRoomForNote = Self.hasRoomForNote(change, in: basis.tree)
         access = ReadAccess(basis.credentials)
         var part: Document? = change.document
         // A patch reads nothing of the folders that only lead to its members.
@@ -62,9 +64,17 @@ struct DocumentPlanner {
 
     /// Whether a write that changes something can mark its top as that of a document.
     private var mayMarkTop: Bool {
-        guard !change.path.isRoot else { return false }
+        guard !change.path.isRoot, hasRoomForNote else { return false }
         return tree.find(change.path).map { !tree.isEphemeral($0) } != false
             && KeyNotes(tree).refusal(toNoteIn: change.path, for: edit.basis.credentials) == nil
+    }
+
+    /// A note that is not needed must not make a write exceed a quota.
+    private static func hasRoomForNote(_ change: DocumentChange, in tree: DataTree) -> Bool {
+        guard let quota = tree.subtreeWithQuota(around: change.path).flatMap(tree.quota),
+            let limit = quota.limits.bytes
+        else { return true }
+        return quota.usage.bytes + Int64(change.document.sizeBytes + 256) <= limit
     }
 
     /// Refuses what a program has probably not meant, unless the request says `values=exact`.
@@ -193,15 +203,23 @@ struct DocumentPlanner {
         {
             data = NotePlan.marked(data)
         }
-        // Only a write of the znode itself turns an emptied folder into an empty text.
-        let isEmptied = childCount == 0 && data.isEmpty && (hasKeys || stat.pzxid > stat.mzxid)
-        if data != present || isEmptied && !wanted.isObject && wanted.kind == .string {
+        // Only a write of the znode itself turns an emptied folder into an empty text. The same holds for
+        // the undo of this write, if it turns an empty text into a folder.
+        let readsAsText = !hasKeys && !stat.isOfEmptiedFolder && noted?.fits([]) != true
+        let changesShape =
+            childCount > 0
+            ? readsAsText
+            : !wanted.isObject && wanted.kind == .string && (hasKeys || stat.pzxid > stat.mzxid)
+        if data != present || data.isEmpty && changesShape && !path.isRoot {
             try set(znode, at: path, to: data, before: place)
         }
         if change.merges { edit.require(condition, of: path) }
+        // An emptied folder is an object without a note. It gets one if that is possible, because an export
+        // has no `pzxid`.
         let staysObject =
-            wanted.isObject && edit.operations.count == place && stat.isOfEmptiedFolder
-            && noted?.fits([]) != true
+            wanted.isObject && data == present && stat.isOfEmptiedFolder && noted?.fits([]) != true
+            && (!hasKeys || !hasRoomForNote
+                || DocumentNote(tree.value(at: path.parent ?? .root)) == nil)
         return childCount > 0 || data != own || staysObject ? .folder : .leaf(own)
     }
 
@@ -337,7 +355,9 @@ struct DocumentPlanner {
         let hasChildren = edit.operations.count > place
         var data = try plan.data(
             own: plan.value ?? [], hasChildren: hasChildren, isObject: document.isObject)
-        if path == change.path, plan.value?.isEmpty != false { data = NotePlan.marked(data) }
+        if path == change.path, plan.value?.isEmpty != false, hasRoomForNote {
+            data = NotePlan.marked(data)
+        }
         try checkSize(path, data: data, acl: acl)
         try edit.add(.create(CreateOperation(path: path, data: data, acl: acl)), before: place)
         return hasChildren ? .folder : .leaf(data)

@@ -125,3 +125,10 @@ extension Document {
             && children.allSatisfy { $0.content != nil && $0.content?.notedType == nil }
     }
 }
+
+extension Document {
+    /// The size of all names and values.
+    var sizeBytes: Int {
+        children.reduce(value?.count ?? 0) { $0 + $1.name.count + ($1.content?.sizeBytes ?? 0) }
+    }
+}

@@ -17,14 +17,12 @@ struct SourceOptions: ParsableArguments {
         help:
             "The format, if the name of the file does not tell it. consul and etcd are their dumps."
     ) var format: SourceFormat?
-    @Option(
-        help:
-            "With exact, every value keeps its type: also null, {} and a number in quotes (AVIARY_VALUES)."
-    )
-    var values: Document.Values?
+    /// Scripts may state the only way to write.
+    @Option(help: .hidden) var values: Document.Values?
     @Option(
         help: .init(
-            "Which document to read in each YAML file that has several, from 1.", valueName: "n"))
+            "Which document to read in each YAML or .properties file that has several, from 1.",
+            valueName: "n"))
     var document: Int?
     @Flag(help: "In a .env file, no_proxy and NO_PROXY are different names.") var keepCase: Bool =
         false
@@ -35,44 +33,34 @@ struct SourceOptions: ParsableArguments {
         if source.count(where: { $0 == "-" }) > 1 {
             throw ValidationError("Only one source can be standard input.")
         }
+        if values == .text {
+            throw ValidationError(
+                "--values text is only for reading. A write keeps the types of its source.")
+        }
     }
 
-    func makeChange(
-        _ client: EnsembleClient, _ connection: ConnectionOptions,
-        approval: ConfirmedChange.Approval
-    )
+    func makeChange(_ client: EnsembleClient, approval: ConfirmedChange.Approval)
         async throws(AviaryError) -> ConfirmedChange
     {
-        let values = try connection.values(stated: values)
-        let isExact = values == .exact
-        let (merged, locks) = try await read(client, values).skippingLocks(at: path.path)
-        if !locks.isEmpty {
-            printNotice(
-                "skipping the entries of \(shortList(locks.map { "\($0)" })): only their clients can write a lock's entries"
-            )
-        }
-        if !isExact, !prune { await warnOfLeftovers(merged, client) }
-        let body = (isExact ? merged : merged.additive).json()
+        let body = try await read(client).json()
         let acl = try acl.entries?.aclQueryValue()
         return .edit(approval: approval, preview) { isDryRun in
             Request(
                 prune ? .PUT : .PATCH, "/v1/documents", path.path,
                 [
-                    "dryRun": isDryRun ? "true" : nil, "acl": acl,
-                    "values": isExact ? "exact" : nil, "prune": isExact && !prune ? "false" : nil,
+                    "dryRun": isDryRun ? "true" : nil, "acl": acl, "values": "exact",
+                    "prune": prune ? nil : "false",
                 ]
             )
             .with(body: body)
         }
     }
 
-    private func read(_ client: EnsembleClient, _ values: Document.Values?)
-        async throws(AviaryError) -> Document
-    {
+    private func read(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         let empty = Document(children: [])
         let files = source.enumerated().map { index, name in
             Source(
-                source: name, format: format, document: document, values: values,
+                source: name, format: format, document: document,
                 keepCase: keepCase, layer: source.count == 1 ? .only : index == 0 ? .base : .later)
         }
         var layers = files.map { _ in ParsedSource(empty) }
@@ -80,7 +68,7 @@ struct SourceOptions: ParsableArguments {
         for needsBase in [false, true] {
             for (index, file) in files.enumerated() where file.needsBase == needsBase {
                 let reading = try await file.read { () throws(AviaryError) in
-                    layers.reduce(try await currentDocument(client, isExact: values == .exact)) {
+                    layers.reduce(try await currentDocument(client)) {
                         $0.merging($1.document)
                     }
                 }
@@ -93,38 +81,25 @@ struct SourceOptions: ParsableArguments {
         if let document, document != 1, !layers.contains(where: \.isOneOfSeveral) {
             throw AviaryError(.usage, "no source has a document \(document)")
         }
-        return zip(files, layers).reduce(empty) { earlier, next in
-            let (file, reading) = next
-            let remarks = file.layer == .later ? reading.remarks(overriding: earlier) : []
-            for remark in remarks { printNotice("warning: \(file.source): \(remark)") }
-            return earlier.merging(reading.document)
+        var merged = empty
+        for (file, reading) in zip(files, layers) {
+            do {
+                if file.layer == .later { try reading.check(overriding: merged) }
+            } catch {
+                throw AviaryError(.usage, "\(file.source): \(error)")
+            }
+            merged = merged.merging(reading.document)
         }
+        return merged
     }
 
-    private func warnOfLeftovers(_ wanted: Document, _ client: EnsembleClient) async {
-        do {
-            let keys = wanted.leftovers(
-                in: try await currentDocument(client, isExact: false, within: .zero))
-            if keys.isEmpty { return }
-            printNotice(
-                "warning: the old content of \(shortList(keys)) stays. Removing it needs --prune")
-        } catch {
-            // A client may write keys of a document that it cannot read. The write reports other errors.
-        }
-    }
-
-    private func currentDocument(
-        _ client: EnsembleClient, isExact: Bool, within limit: Duration? = nil
-    )
-        async throws(AviaryError) -> Document
-    {
+    private func currentDocument(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         do {
             return try Document(
                 await client.send(
                     Request(
                         .GET, "/v1/documents", path.path,
-                        ["consistency": "linearizable", "values": isExact ? "exact" : nil]),
-                    within: limit))
+                        ["consistency": "linearizable", "values": "exact"])))
         } catch  where error.code == "no-node" {
             return Document(children: [])
         }
@@ -147,7 +122,7 @@ struct DiffCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = Preview(
-            answer: try await source.makeChange(client, connection, approval: .none).preview(client)
+            answer: try await source.makeChange(client, approval: .none).preview(client)
                 .json(),
             options: source.preview)
         if format.json { output(json: preview.json) } else { preview.show() }
@@ -162,15 +137,17 @@ struct ApplyCommand: WritingCommand {
         discussion: """
             Shows what differs, and asks. If other clients change that difference in between, it shows \
             what is new, and asks again. With --yes, nothing is written then, and the exit status is \
-            65. Without --prune, no znode is deleted.
+            65. The same holds for a change of a key's type, unless you add --retype. Without --prune, no \
+            znode is deleted.
 
-              aviary apply /app app.yaml --values exact
+              aviary apply /app app.yaml
               aviary apply /prod base.yaml prod.yaml    # objects merge, all else replaces
               aviary apply /app config/ --prune -y
             """)
 
     @OptionGroup var source: SourceOptions
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @Flag(help: "With --yes: allow keys to change their types.") var retype: Bool = false
     @OptionGroup var format: FormatOptions
     @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -183,7 +160,17 @@ struct ApplyCommand: WritingCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let change = try await source.makeChange(client, connection, approval: .plan)
+        var change = try await source.makeChange(client, approval: .plan)
+        change.check = {
+            [isAllowed = retype, yes, options = source.preview] answer throws(AviaryError) in
+            let keys = Preview(answer: answer, options: options).retypedKeys
+            if isAllowed || keys.isEmpty { return }
+            guard yes else { return printNotice("this changes the type of \(shortList(keys))") }
+            throw AviaryError(
+                .conflict,
+                "nothing was changed, because this would change the type of \(shortList(keys)). Correct the source, or add --retype"
+            )
+        }
         let done = try await change.confirmAndApply(
             .init(isAgreed: yes, asJSON: format.json), client)
         if let done { show(edit: done, asJSON: format.json) }

@@ -23,47 +23,22 @@ extension Document {
             })
     }
 
-    /// Variables have no types. So each keeps the type of its key in `known`, if its text allows that.
+    /// Gives each text the type of its key in `known`, if the text allows that.
     func typed(like known: Document) -> Document {
-        let plain = DocumentNote.Entry()
-        let isLiteral =
-            known.kind == .literal && value.map(plain.typeName) == known.value.map(plain.typeName)
         guard isObject else {
-            if value == known.value ?? [], known.children.isEmpty { return known }
-            return Document(value ?? [], kind: isLiteral ? .literal : .string)
+            let text = value ?? []
+            if text == known.value ?? [], known.children.isEmpty { return known }
+            if known.kind == .literal { return Document(asLiteral: text) }
+            return known.kind == .string && known.value != nil ? Document(text) : self
         }
+        let own = value.map { known.kind == .literal ? Document(asLiteral: $0) : Document($0) }
         return Document(
-            value: value, kind: isLiteral ? .literal : .string,
+            value: value, kind: own?.kind ?? kind,
             children: children.map { child in
                 guard known.has(child.name) else { return child }
                 return Child(
                     child.name,
                     child.content?.typed(like: known[child.name] ?? Document([], kind: .null)))
             })
-    }
-
-    /// The strings that replace another type, or that are new and spell "false".
-    func suspiciousStrings(beside known: Document?, at path: String = "") -> [String] {
-        children.flatMap { child -> [String] in
-            guard let new = child.content else { return [] }
-            let place = path + oneLine(child.name)
-            let old = known?[child.name]
-            if new.isObject { return new.suspiciousStrings(beside: old, at: place + "/") }
-            let isDoubtful =
-                old.map { $0.kind == .literal }
-                ?? (oneLine(new.value ?? []).lowercased() == "false")
-            return new.kind == .string && isDoubtful ? [place] : []
-        }
-    }
-
-    /// The keys that this document turns off, but whose content `additive` would leave in place.
-    func leftovers(in present: Document, at path: String = "") -> [String] {
-        children.flatMap { child -> [String] in
-            guard let old = present[child.name] else { return [] }
-            let place = path + oneLine(child.name)
-            guard let new = child.content else { return old.value == [] ? [] : [place] }
-            return new.isObject
-                ? new.leftovers(in: old, at: place + "/") : old.isObject ? [place] : []
-        }
     }
 }

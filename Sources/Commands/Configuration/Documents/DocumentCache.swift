@@ -60,10 +60,10 @@ struct DocumentCache: Sendable {
 
     func state(in text: [UInt8]) throws(AviaryError) -> DocumentState {
         let json: JSONValue
-        let document: Document
+        var document: Document
         do {
             json = try JSONParser.parseDocument(text, maxMembers: 4 * Document.maxZnodes)
-            document = try Document(json: json["document"]?.encoded ?? [], isExact: true)
+            document = try Document(json: json["document"]?.encoded ?? []).withoutLockEntries
         } catch {
             throw AviaryError(.other, "it is damaged: \(error)")
         }
@@ -71,8 +71,11 @@ struct DocumentCache: Sendable {
         else {
             throw AviaryError(.other, "it has no zxid")
         }
-        guard json["path"] == .text(path), json["values"] == .text(values.rawValue) else {
-            throw AviaryError(.other, "it is for another path, or has its values in another form")
+        guard json["path"] == .text(path) else {
+            throw AviaryError(.other, "it is for another path")
+        }
+        if (json["values"] == .text("text")) != (values == .text) {
+            document = values == .text ? document.asTexts : document.withSpelledTypes
         }
         let sources = (json["endpoints"]?.string ?? "").split(separator: ",").map(String.init)
         guard sources.contains(where: { endpoints.contains($0) }) else {

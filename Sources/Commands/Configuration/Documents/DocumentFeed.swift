@@ -8,8 +8,7 @@ struct DocumentFeed: Sendable {
     private let path: ZnodePath
     private let options: FollowOptions
     private let cache: DocumentCache?
-    private let hidesLockEntries: Bool
-    /// The last document of a node, with its entries.
+    /// The last document of a node.
     private var lastRead: Document?
     /// What the cache had at the start.
     private(set) var cached: DocumentState?
@@ -21,10 +20,8 @@ struct DocumentFeed: Sendable {
     private static let advice: String = "--stale or --cache FILE can start without a quorum"
 
     init(
-        client: EnsembleClient, path: PathArgument, values: Document.Values = .text,
-        options: FollowOptions, hidesLockEntries: Bool = false
+        client: EnsembleClient, path: PathArgument, values: Document.Values, options: FollowOptions
     ) {
-        self.hidesLockEntries = hidesLockEntries
         let client = options.once ? client : client.withRandomNodeOrder()
         self.client = client
         self.path = path.path
@@ -49,7 +46,7 @@ struct DocumentFeed: Sendable {
     }
 
     private mutating func loadInitialState() async throws(AviaryError) -> DocumentState {
-        cached = cache?.load().map(visibleState)
+        cached = cache?.load()
         let acceptsStale = options.stale || cache != nil
         var isKnownMissing = false
         repeat {
@@ -81,21 +78,9 @@ struct DocumentFeed: Sendable {
     /// - Returns: Nil if the task is cancelled.
     mutating func next() async -> DocumentState? {
         while let document = await follower.next(calm: options.calm) {
-            if !changesOnlyHiddenEntries(document) { return await state(of: document) }
-            lastRead = document
+            if document != lastRead { return await state(of: document) }
         }
         return nil
-    }
-
-    private func changesOnlyHiddenEntries(_ document: Document) -> Bool {
-        hidesLockEntries && document != lastRead
-            && document.withoutLockEntries == lastRead?.withoutLockEntries
-    }
-
-    private func visibleState(_ state: DocumentState) -> DocumentState {
-        var state = state
-        if hidesLockEntries { state.document = state.document.withoutLockEntries }
-        return state
     }
 
     /// Caches a state that has proved usable.
@@ -104,8 +89,7 @@ struct DocumentFeed: Sendable {
     private mutating func state(of document: Document) async -> DocumentState {
         let name = cache == nil ? nil : await ensembleName.read(from: client, at: follower.zxid)
         lastRead = document
-        return visibleState(
-            DocumentState(document: document, zxid: follower.zxid ?? "", ensemble: name))
+        return DocumentState(document: document, zxid: follower.zxid ?? "", ensemble: name)
     }
 
     private func newestStaleState(_ cached: DocumentState?) async throws(AviaryError)
@@ -117,7 +101,7 @@ struct DocumentFeed: Sendable {
         }
         for read in reads {
             if let state = try await read.value.get(), state.zxid > local?.zxid ?? "" {
-                local = visibleState(state)
+                local = state
             }
         }
         let usesCache = cached?.supersedes(local) == true

@@ -15,11 +15,11 @@ struct DocumentFollower: Sendable {
     /// The last trouble that was reported.
     private var trouble: String?
 
-    init(_ client: EnsembleClient, _ path: ZnodePath, values: Document.Values = .text) {
+    init(_ client: EnsembleClient, _ path: ZnodePath, values: Document.Values) {
         func read(_ consistency: String) -> Request {
             Request(
                 .GET, "/v1/documents", path,
-                ["consistency": consistency, "values": values == .text ? nil : values.rawValue])
+                ["consistency": consistency, "values": values.rawValue])
         }
         self.path = path
         localRead = read("local")

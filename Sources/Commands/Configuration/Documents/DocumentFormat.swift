@@ -17,7 +17,7 @@ struct DocumentOptions: ParsableArguments {
     var format: DocumentFormat?
     @Option(
         help:
-            "text: all values are strings; json: guess the types; exact: keep the written types (AVIARY_VALUES)."
+            "With text, all values are strings (AVIARY_VALUES; default: exact)."
     )
     var values: Document.Values?
     @Option(help: .init("With --format env: put this in front of each name.", valueName: "text"))
@@ -40,26 +40,9 @@ struct DocumentOptions: ParsableArguments {
         }
     }
 
-    /// These options with the user's default mode. Variables have no types.
-    func withDefault(of connection: ConnectionOptions) throws(AviaryError) -> Self {
-        var options = self
-        if format != .env { options.values = try connection.values(stated: values) }
-        return options
-    }
-
-    /// Warns if no mode is set, and the text will have other types than an exact read.
-    func warnOfTypes(in document: Document, tag: String?) {
-        func hasLiteral(_ part: Document) -> Bool {
-            JSONParser.isLiteral(part.value ?? [])
-                || part.entries.contains { hasLiteral($0.content) }
-        }
-        // The tag of a document with noted types ends with x.
-        guard values == nil, format != .env,
-            tag?.hasSuffix("x\"") == true || format != .yaml && hasLiteral(document)
-        else { return }
-        printNotice(
-            "warning: this output does not keep all types; --values exact or AVIARY_VALUES=exact keeps them"
-        )
+    /// The view to read. Variables have no types.
+    func view(_ connection: ConnectionOptions) throws(AviaryError) -> Document.Values {
+        format == .env ? .text : try connection.values(stated: values) ?? .exact
     }
 
     /// The text, without a newline at its end.
@@ -68,7 +51,7 @@ struct DocumentOptions: ParsableArguments {
     {
         switch format ?? .json {
         case .json: return document.json(indent: isCompact ? nil : 0)
-        case .yaml: return Array(YAMLWriter(infersTypes: values == nil).text(of: document).utf8)
+        case .yaml: return Array(YAMLWriter().text(of: document).utf8)
         case .env:
             var variables = try EnvironmentVariables(
                 document, prefix: prefix ?? "", keepsCase: keepCase)
@@ -91,7 +74,7 @@ struct DocumentOptions: ParsableArguments {
 extension Document {
     init(_ answer: Answer) throws(AviaryError) {
         do {
-            try self.init(json: answer.body, isExact: true)
+            self = try Document(json: answer.body).withoutLockEntries
         } catch {
             throw AviaryError(.other, "the answer is no document: \(error)")
         }
@@ -102,15 +85,6 @@ extension Document {
         children.compactMap { child in
             child.content.map { (String(decoding: child.name, as: UTF8.self), $0) }
         }
-    }
-
-    /// As a merge patch, this form deletes nothing: it has no `null`, and no plain values, which replace children.
-    var additive: Document {
-        Document(
-            value: value, kind: kind,
-            children: children.compactMap { child in
-                child.content.map { Child(child.name, $0.additive) }
-            })
     }
 
     /// Without `indent`, on one line.

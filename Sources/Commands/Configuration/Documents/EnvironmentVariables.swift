@@ -1,12 +1,12 @@
 import AviaryKit
 import JSON
 
-/// A document as environment variables: `db/host` is `DB_HOST`. The entries of locks are none.
+/// A document as environment variables: `db/host` is `DB_HOST`.
 struct EnvironmentVariables: Equatable {
     private(set) var all: [String: String] = [:]
 
     init(_ document: Document, prefix: String = "", keepsCase: Bool = false) throws(AviaryError) {
-        let named = Self.places(in: document.withoutLockEntries, prefix: prefix, keepsCase)
+        let named = Self.places(in: document, prefix: prefix, keepsCase)
         for (name, places) in named.sorted(by: { $0.key < $1.key }) {
             let place = try Self.requireUnique(places, name)
             guard !place.value.contains(0),
@@ -21,27 +21,33 @@ struct EnvironmentVariables: Equatable {
     }
 
     /// The document for the lines of a `.env` file. A name means the znode that `present` has for it, or
-    /// else a new child of this name.
+    /// else a new child of this name. A value without quotes has the type that it spells.
     static func document(of file: EnvFile, like present: Document, keepsCase: Bool = false)
         throws(AviaryError) -> Document
     {
-        let known = places(in: present.withoutLockEntries, prefix: "", keepsCase)
+        let known = places(in: present, prefix: "", keepsCase)
         let lines = Dictionary(grouping: file.values.map { (names: [$0], value: $1) }) {
             name(for: $0.names[0], keepsCase)
         }
         var all: [Place] = Set(file.kept.map { name(for: $0, keepsCase) }).filter {
             lines[$0] == nil
         }.flatMap { known[$0] ?? [] }
+        var quoted: Set<[String]> = []
         for (name, same) in lines {
             let line = try requireUnique(same, name)
-            all.append((try requireUnique(known[name] ?? [line], name).names, line.value))
+            let names = try requireUnique(known[name] ?? [line], name).names
+            all.append((names, line.value))
+            if file.quoted.contains(line.names[0]) { quoted.insert(names) }
         }
         func document(of places: [Place], level: Int) -> Document {
             let below = Dictionary(grouping: places.filter { $0.names.count > level }) {
                 Array($0.names[level].utf8)
             }
             let value = level == 0 ? present.value : places.first { $0.names.count == level }?.value
-            if level > 0, below.isEmpty { return Document(value ?? []) }
+            if level > 0, below.isEmpty {
+                let isQuoted = places.contains { quoted.contains($0.names) }
+                return isQuoted ? Document(value ?? []) : Document(spelledBy: value ?? [])
+            }
             return Document(
                 value: value, children: below.map { .init($0, document(of: $1, level: level + 1)) })
         }

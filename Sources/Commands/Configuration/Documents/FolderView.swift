@@ -28,3 +28,8 @@ struct FolderView {
         }
     }
 }
+
+extension JSONValue {
+    /// Whether the znode of this stat has lost a child since its value was written.
+    var isOfEmptiedFolder: Bool { self[cell: "pzxid"] > self[cell: "mzxid"] }
+}

@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Jute
 
 struct PreviewOptions: ParsableArguments {
     @Flag(help: "Show which znodes change, but no values.") var namesOnly: Bool = false
@@ -15,6 +16,19 @@ struct Preview {
 
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
+
+    /// The keys whose types change, each with both types. An empty value, `{}` and `null` may become
+    /// anything, and the reverse.
+    var retypedKeys: [String] {
+        let rows = answer[all: "results"]
+        let folders = Set(rows.map { ZnodePath($0["path"]?.string ?? "/").parent })
+        return rows.filter { row in
+            let isFolder = folders.contains(ZnodePath(row["path"]?.string ?? "/"))
+            let sides = zip(row[all: "types"], [row["old"], row["new"]])
+            return row["types"] != nil
+                && sides.allSatisfy { $1 != .text("") || isFolder && $0 == .text("object") }
+        }.map { $0.previewLabel + $0.typeChange }
+    }
 
     /// The answer for `--json`.
     var json: JSONValue {
@@ -102,7 +116,7 @@ struct Preview {
     /// A JSON array as YAML, in which each value has a line. Nil for any other text.
     private static func lines(ofList text: [UInt8]) -> [UInt8]? {
         guard text.first == UInt8(ascii: "["), JSONParser.isLiteral(text) else { return nil }
-        return Array(YAMLWriter(infersTypes: false).text(of: Document(text, kind: .literal)).utf8)
+        return Array(YAMLWriter().text(of: Document(text, kind: .literal)).utf8)
     }
 
     /// Of a value with several lines, only those between the first and the last difference.

@@ -109,7 +109,7 @@ struct ExecCommand: ClientCommand {
         let supervisor = Supervisor(.server)
         await supervisor.run {
             var feed = DocumentFeed(
-                client: client, path: path, options: follow, hidesLockEntries: true)
+                client: client, path: path, values: .text, options: follow)
             let first = try await feed.first()
             if !follow.once, signal == nil {
                 return try await makeRestarter(

@@ -65,7 +65,7 @@ actor InstanceRegistry {
     func isRefused(_ document: Document) async -> Bool {
         do {
             let marks = try await client.send(
-                Request(.GET, "/v1/documents", folder, ["consistency": "local"]),
+                Request(.GET, "/v1/documents", folder, ["consistency": "local", "values": "text"]),
                 within: .seconds(1))
             return try await self.document(at: newest(in: marks).refused) == document
         } catch {
@@ -77,8 +77,10 @@ actor InstanceRegistry {
     func follow(_ report: @Sendable (Document?) -> Void) async {
         var poller = DocumentPoller(
             client,
-            confirmed: Request(.GET, "/v1/documents", folder, ["consistency": "linearizable"]),
-            local: Request(.GET, "/v1/documents", folder, ["consistency": "local"]))
+            confirmed: Request(
+                .GET, "/v1/documents", folder, ["consistency": "linearizable", "values": "text"]),
+            local: Request(
+                .GET, "/v1/documents", folder, ["consistency": "local", "values": "text"]))
         repeat {
             do throws(AviaryError) {
                 guard let marks = try await poller.poll() else { continue }
@@ -109,9 +111,8 @@ actor InstanceRegistry {
         guard let zxid else { return nil }
         if let lastRead, lastRead.zxid == zxid { return lastRead.document }
         do throws(AviaryError) {
-            let request = Request(.GET, "/v1/documents", path, ["at": zxid])
+            let request = Request(.GET, "/v1/documents", path, ["at": zxid, "values": "text"])
             let document = try Document(await client.send(request, within: .seconds(2)))
-                .withoutLockEntries
             lastRead = DocumentState(document: document, zxid: zxid)
             return document
         } catch  where error.kind != .unavailable {

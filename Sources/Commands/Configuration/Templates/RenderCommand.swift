@@ -29,10 +29,10 @@ struct RenderCommand: ClientCommand {
     var check: String?
     @Option(
         help:
-            "With json or exact, values have types, and a section loops over a list (AVIARY_VALUES; default: text)."
+            "With text, all values are strings (AVIARY_VALUES; default: exact)."
     )
     var values: Document.Values?
-    @Flag(help: "If a tag is wrong, or a value is missing or is not text, keep OUTPUT as it is.")
+    @Flag(help: "If a tag is wrong, or a value is missing, keep OUTPUT as it is.")
     var strict: Bool =
         false
     @Option(
@@ -64,7 +64,7 @@ struct RenderCommand: ClientCommand {
     }
 
     private var mode: Document.Values {
-        get throws(AviaryError) { try connection.values(stated: values) ?? .text }
+        get throws(AviaryError) { try connection.values(stated: values) ?? .exact }
     }
 
     /// Collects what arrives while a file is being checked or reloaded.
@@ -161,7 +161,7 @@ struct RenderCommand: ClientCommand {
             printNotice("warning: \(warning.text)")
         }
         warned = Set(warnings)
-        if strict, warnings.contains(where: \.failsStrict) {
+        if warnings.contains(where: { $0.isError || strict && $0.failsStrict }) {
             throw AviaryError(
                 .notFound,
                 "a tag is wrong, or its value is missing or is not text, so nothing is written")

@@ -8,6 +8,8 @@ struct Template: Sendable {
         let text: String
         /// Whether a tag is a mistake, or has no usable value.
         let failsStrict: Bool
+        /// Whether the text would be damaged.
+        var isError: Bool = false
     }
 
     private let file: String
@@ -64,7 +66,7 @@ struct Template: Sendable {
             Warning(
                 text:
                     "\(file): line \(tags[number].line): \(tags[number].expression) \(trouble.rawValue)",
-                failsStrict: trouble.damagesText)
+                failsStrict: trouble.damagesText, isError: trouble == .notText)
         }
         return (text, warnings)
     }

@@ -5,10 +5,11 @@ import Mustache
 struct TemplateScope: MustacheParent {
     enum Trouble: String {
         case missing = "has no value"
-        case listAsText = "is a list, but counts as one text; --values json loops over it"
+        case listAsText =
+            "is a list, but counts as one text; without --values text, a section loops over it"
         case listWithLineEnd =
             "is a list with a final newline, so it counts as one text; its _children loop over it"
-        case falseAsText = "counts as true; with --values json it is false"
+        case falseAsText = "is a string, so it counts as true; write false without quotes"
         case notText = "is not text in UTF-8, so it would be damaged"
 
         var damagesText: Bool { self == .missing || self == .notText }
@@ -67,9 +68,10 @@ struct TemplateScope: MustacheParent {
         if found.isFalse { return false }
         if found.isListWithLineEnd {
             report(number, .listWithLineEnd)
-        } else if found.values == .text {
-            if found.items != nil { report(number, .listAsText) }
-            if found.isCapitalFalse { report(number, .falseAsText) }
+        } else if found.isCapitalFalse {
+            report(number, .falseAsText)
+        } else if found.values == .text, found.items != nil {
+            report(number, .listAsText)
         }
         return entering(found)
     }

@@ -43,7 +43,6 @@ final class TemplateValue {
         if text.isEmpty { return true }
         return switch values {
         case .text: line == "false"
-        case .json: line == "false" || isCapitalFalse
         case .exact: line == "false" && (content.kind == .literal || hasLineEnd)
         }
     }
