@@ -11,12 +11,12 @@ import Testing
         let json = #"{"a":\#(number),"b":[0.50]}"#
         let script = Script { request, _ in
             if request.method == .PUT { #expect(request.body == Array(json.utf8)) }
-            return .state(request.target.contains("values=json") ? json : "{}")
+            return .state(request.target.contains("values=exact") ? json : "{}")
         }
         let client = script.client()
-        let read = try #require(try await client.getDocument("/d", values: .json))
+        let read = try #require(try await client.getDocument("/d"))
         #expect(read.value["b"] == .array([.number(0.5)]))
-        _ = try await client.getDocument("/d")
+        _ = try await client.getDocument("/d", values: .text)
         try await client.putDocument("/d", read.value, ifMatch: read.tag)
         #expect(script.sent == ["GET a", "GET a", "PUT a"])
     }
@@ -28,8 +28,10 @@ import Testing
             if request.method == .PUT { #expect(request.body == Array(json.utf8)) }
             return .state(request.method == .PUT ? "{}" : json)
         }
-        #expect(script.client().valueForm(nil) == .text)
-        try await script.client().updateDocument("/d", values: .exact) { $0 ?? .null }
+        await #expect(throws: AviaryError.self) {
+            try await script.client().updateDocument("/d", values: .text) { $0 ?? .null }
+        }
+        try await script.client().updateDocument("/d") { $0 ?? .null }
         #expect(script.sent == ["GET a", "PUT a"])
     }
 
@@ -49,7 +51,7 @@ import Testing
             .state(
                 request.headers["If-None-Match"] == nil
                     ? #"{"port":"x"}"# : #"{"port":80,"version":2.10,"weights":[1,null]}"#)
-        }.client().live("/d", as: Settings.self, values: .json)
+        }.client().live("/d", as: Settings.self)
         #expect(try await states.next() == Settings(port: 80, version: "2.10", weights: [1, nil]))
     }
 

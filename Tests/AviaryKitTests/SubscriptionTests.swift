@@ -52,7 +52,7 @@ import Testing
             polls.withLock { $0.append(host + quorum + traits) }
             return waiting.withLock { $0.popFirst() } ?? .problem(400, "bad-request")
         }
-        for try await state in script.client().live("/app", as: [String: Int].self, values: .json) {
+        for try await state in script.client().live("/app", as: [String: Int].self) {
             if state == ["m": 1, "n": 2] { break }
         }
         #expect(polls.withLock { $0 } == ["a quorum", "a zxid wait patch"] + later)

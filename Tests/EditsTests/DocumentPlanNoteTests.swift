@@ -10,10 +10,10 @@ import ZnodeTree
 @testable import Edits
 
 @Suite struct DocumentPlanNoteTests {
-    var world = Planning(values: .exact)
+    var world = Planning()
 
     @Test
-    mutating func `exact writes give their JSON, and writing back in any mode changes nothing`()
+    mutating func `writes give their JSON, and writing it back changes nothing`()
         throws
     {
         var random = SeededGenerator(seed: 1)
@@ -24,7 +24,7 @@ import ZnodeTree
             )
             if problem({ try world.plan(json, merges: merges) }) == .hasOwnValue {
                 try #require((before + json).contains(#"".":"#))
-                world = Planning(values: .exact)
+                world = Planning()
                 try world.write(json, merges: false)
                 continue
             }
@@ -32,11 +32,8 @@ import ZnodeTree
             let wanted = try merges ? merged(parsed(before), parsed(json)) : parsed(json)
             let isEqual = try parsed(world.text) == wanted
             try #require(isEqual, "\(before) \(merges) \(json) \(world.text)")
-            for values in Document.Values.allCases {
-                let reader = Planning(tree: world.tree, values: values)
-                let count = try reader.plan(reader.text, merges: false).operations.count
-                try #require(count == 0, "\(values) \(world.text)")
-            }
+            let count = try world.plan(world.text, merges: false).operations.count
+            try #require(count == 0, "\(world.text)")
         }
     }
 
@@ -58,16 +55,17 @@ import ZnodeTree
 
     @Test mutating func `a note is in the tag, and counts only while its leaf fits`() throws {
         try world.write(#"{"pin":1}"#)
-        let plain = RenderedDocument("/app", in: world.tree)?.tag
+        let plain = RenderedDocument("/app", in: world.tree, .text)?.tag
         let hash = Digest.sha256(Array(#"{"pin":"1"}\#n"#.utf8)).hexadecimal.prefix(32)
         #expect(plain?.opaque == Array("d\(hash)".utf8))
         try world.write(#"{"pin":"1"}"#)
-        #expect(RenderedDocument("/app", in: world.tree)?.tag != plain)
+        #expect(RenderedDocument("/app", in: world.tree, .text)?.tag != plain)
         try world.write(#"{"pin":null}"#, merges: false)
         try world.commit(
             PlannedWrite([.setData(path: "/app/pin", data: [0x31], version: -1)]).write)
         #expect(
-            world.text == #"{"pin":1}"# && RenderedDocument("/app", in: world.tree)?.tag == plain)
+            world.text == #"{"pin":1}"#
+                && RenderedDocument("/app", in: world.tree, .text)?.tag == plain)
     }
 
     @Test mutating func `the approval of a plan outlasts notes of other keys`() throws {
@@ -77,16 +75,11 @@ import ZnodeTree
         #expect(try world.plan(#"{"a":1}"#).planTag != tag)
     }
 
-    @Test mutating func `a note needs a free parent and upgraded members`() throws {
-        world.values = .text
-        try world.write(#"{".":"own","a":[1, {"x":1,"y":2}]}"#)
-        let exact = Planning(tree: world.tree, values: .exact)
-        #expect(
-            try exact.plan(#"{".":"own","a":[1,{"y":2,"x":1}]}"#, merges: false).operations.isEmpty)
-        #expect(problem { try exact.plan(#"{"b":"1"}"#) } == .hasOwnValue)
-        let change = DocumentChange(
-            path: "/new", document: try Document(json: Array(#"{"a/b":1}"#.utf8)), merges: true,
-            otherMembers: [2])
-        #expect(problem { try change.plan(exact.basis) } == .needsUpgrade)
+    @Test mutating func `a note needs a free parent`() throws {
+        try world.write(#"{".":"own","a":[1, {"x":1,"y":2}],"f":{"k":1}}"#)
+        #expect(try world.plan(#"{".":"own","a":[1,{"y":2,"x":1}]}"#).operations.isEmpty)
+        #expect(problem { try world.plan(#"{"b":"1"}"#) } == .hasOwnValue)
+        try world.write(#"{"a":null,"f":{"k":null}}"#)
+        #expect(world.text == #"{".":"own","f":{}}"#)
     }
 }

@@ -36,12 +36,12 @@ import ZnodeTree
 
     @Test(arguments: Document.Values.allCases)
     func `a patch from any earlier state gives the whole document`(values: Document.Values) throws {
-        var (random, world) = (SeededGenerator(seed: 1), Planning(values: .exact))
+        var (random, world) = (SeededGenerator(seed: 1), Planning())
         var (earlier, patched) = (["{}"], 0)
         for _ in 0..<200 {
             let (json, merges) = (randomJSON(&random), Bool.random(using: &random))
             if problem({ try world.write(json, merges: merges) }) == .hasOwnValue {
-                world = Planning(values: .exact)
+                world = Planning()
                 continue
             }
             let whole = Planning(tree: world.tree, values: values).text

@@ -13,7 +13,7 @@ import ZnodeTree
             #"{"c/d":{"a":"x"},"a":{"c":1}}"#, #"{"c/d":{},"a":{"b":{"a":{},"b":"x"}}}"#,
             Writer.document(#"{"c/d":""}"#)
         ),
-        (#"{"f":{"a":1}}"#, #"{"f":{},"k":1}"#, .document(#"{"f":{"a":null}}"#, .text)),
+        (#"{"f":{"a":1}}"#, #"{"f":{},"k":1}"#, .document(#"{"f":{"a":null}}"#)),
         (#"{"f":{"g":{"a":1}}}"#, #"{"f":{"g":{},"k":1}}"#, .remove("/app/f/g/a")),
         // A folder that gets a value of its own becomes a leaf.
         (#"{"f":{".":"v","a":1}}"#, #"{"f":{".":"w"}}"#, .remove("/app/f/a")),
@@ -32,18 +32,18 @@ import ZnodeTree
         #expect(outcome == .collided)
     }
 
-    @Test func `a value replaces a leftover note only while its folder is empty`() {
+    @Test func `a value and a leftover note have the effect of their order`() {
         var race = Race([.document(#"{"a":"1"}"#), .remove("/app/a")])
-        let outcome = race.overtake(.document(#"{".":"x"}"#, .text), by: [.set("/app/a", "1")])
-        #expect(outcome == .collided)
+        let outcome = race.overtake(.document(#"{".":"x"}"#), by: [.set("/app/a", "1")])
+        #expect(outcome == .ordered)
     }
 
     @Test(arguments: [true, false])
-    func `an emptied top notices that its parent can take a note now`(merges: Bool) {
+    func `an emptied top needs no note in its parent`(merges: Bool) {
         var race = Race([.document(#"{".":"own","f":{"a":1}}"#)])
         let writer = Writer.document(merges ? #"{"a":null}"# : "{}", at: "/app/f", merges: merges)
         let outcome = race.overtake(writer, by: [.set("/app", "")])
-        #expect(outcome == .collided)
+        #expect(outcome == .ordered)
     }
 
     @Test(arguments: [#"{"f":{}}"#, #"{"f":null}"#])
@@ -69,15 +69,13 @@ import ZnodeTree
         #expect(outcome == .collided)
     }
 
-    @Test(
-        arguments: Document.Values.allCases,
-        [
-            #"{"f":{}}"#, #"{"f":{"b":2}}"#, #"{"f":{"b":null}}"#, #"{"f":{"k":1},"g":{"k":1}}"#,
-        ])
-    func `patches of different fields do not collide`(values: Document.Values, patch: String) {
+    @Test(arguments: [
+        #"{"f":{}}"#, #"{"f":{"b":2}}"#, #"{"f":{"b":null}}"#, #"{"f":{"k":1},"g":{"k":1}}"#,
+    ])
+    func `patches of different fields do not collide`(patch: String) {
         var race = Race([.document(#"{"f":{"a":1,"b":1,"c":1},"g":{"a":1}}"#)])
-        let rival = Writer.document(#"{"f":{"a":2,"c":null,"d":1},"g":{"a":2},"h":1}"#, values)
-        let outcome = race.overtake(.document(patch, values), by: [rival])
+        let rival = Writer.document(#"{"f":{"a":2,"c":null,"d":1},"g":{"a":2},"h":1}"#)
+        let outcome = race.overtake(.document(patch), by: [rival])
         #expect(outcome == .ordered)
     }
 
@@ -113,7 +111,6 @@ private struct RandomWriters {
     var random: SeededGenerator
 
     mutating func planned(in race: Race) -> Writer {
-        let values = pick([Document.Values.text, .json, .exact, .exact])
         let path: ZnodePath = pick(["/app", "/app", "/app", "/app", "/app/a", "/app/a/b"])
         switch (pick(Array(0..<16)), race.commits.suffix(4).randomElement(using: &random)) {
         case (0, let done?): return .undo(done)
@@ -129,11 +126,11 @@ private struct RandomWriters {
         case (14, let done?):
             let rules = TreeDifference.Rules(except: pick([[], [key()]]))
             return .restore("/app", to: done.tree, rules, wasOvertaken: true)
-        case (15, _): return .overtakenDocument(object(), values, at: path)
-        case (2, _): return .document(object(), values, at: path, merges: false)
+        case (15, _): return .overtakenDocument(object(), at: path)
+        case (2, _): return .document(object(), at: path, merges: false)
         case (3, _): return .document(object(), at: path, mayDelete: false)
-        case (4...5, _): return .document(object(), values, at: path)
-        default: return .document(patch(of: existingKey(in: race)), values)
+        case (4...5, _): return .document(object(), at: path)
+        default: return .document(patch(of: existingKey(in: race)))
         }
     }
 

@@ -11,7 +11,8 @@ import ZnodeTree
 /// A tree on which plans are carried out, without a node.
 struct Planning {
     var tree = DataTree()
-    var values = Document.Values.text
+    var values = Document.Values.exact
+    var statesExact = true
 
     var basis: PlanningContext {
         PlanningContext(tree: tree, credentials: Credentials(role: .owner))
@@ -25,13 +26,13 @@ struct Planning {
 
     func plan(_ json: String, merges: Bool = true, at path: ZnodePath = "/app") throws -> Edit {
         try DocumentChange(
-            path: path, document: Document(json: Array(json.utf8), isExact: values == .exact),
+            path: path, document: Document(json: Array(json.utf8)),
             merges: merges,
-            ifMatch: merges || tree.find(path) == nil ? nil : .any, values: values
+            ifMatch: merges || tree.find(path) == nil ? nil : .any, statesExact: statesExact
         ).plan(basis)
     }
 
-    mutating func commit(_ write: Write, as identities: [Identity] = []) throws {
+    mutating func commit(_ write: Write, as identities: [Identity] = [.restorer]) throws {
         var dryRun = DryRun(on: tree, for: Caller(identities: identities), extraBytes: 0)
         try dryRun.run(write)
         tree = dryRun.finish()

@@ -20,29 +20,29 @@ struct Writer: CustomTestStringConvertible, Sendable {
     let plan: @Sendable (PlanningContext) throws -> Write?
 
     static func document(
-        _ json: String, _ values: Document.Values = .exact, at path: ZnodePath = "/app",
+        _ json: String, at path: ZnodePath = "/app",
         merges: Bool = true, mayDelete: Bool = true
     ) -> Writer {
-        let request = "\(merges ? "PATCH" : "PUT") \(path) \(values) prune=\(mayDelete) \(json)"
+        let request = "\(merges ? "PATCH" : "PUT") \(path) prune=\(mayDelete) \(json)"
         return Writer(testDescription: request) { basis in
             try DocumentChange(
-                path: path, document: Document(json: Array(json.utf8), isExact: values == .exact),
+                path: path, document: Document(json: Array(json.utf8)),
                 merges: merges, ifMatch: merges || basis.tree.find(path) == nil ? nil : .any,
-                values: values, mayDelete: mayDelete
+                mayDelete: mayDelete
             ).plan(basis).write
         }
     }
 
     /// An approved `PUT` of a document, after a write elsewhere in the subtree has overtaken it.
-    static func overtakenDocument(_ json: String, _ values: Document.Values, at path: ZnodePath)
+    static func overtakenDocument(_ json: String, at path: ZnodePath)
         -> Writer
     {
-        Writer(testDescription: "overtaken PUT \(path) \(values) \(json)", guardsOnlyWrites: true) {
+        Writer(testDescription: "overtaken PUT \(path) \(json)", guardsOnlyWrites: true) {
             basis in
             var change = DocumentChange(
                 path: path,
-                document: try Document(json: Array(json.utf8), isExact: values == .exact),
-                merges: false, isDryRun: true, values: values)
+                document: try Document(json: Array(json.utf8)),
+                merges: false, isDryRun: true)
             let preview = try change.plan(basis)
             change.isDryRun = false
             change.ifMatch = .tags([preview.planTag])
@@ -229,7 +229,7 @@ struct Race {
 
     private mutating func submit(_ write: Write) -> Bool {
         let compiler = RequestCompiler(
-            tree: tree, leaderTakesGuards: true, for: Caller(identities: []))
+            tree: tree, leaderTakesGuards: true, for: Caller(identities: []).restoring)
         do { return apply(try compiler.compile(write).operation) } catch { return false }
     }
 

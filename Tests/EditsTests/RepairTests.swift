@@ -9,13 +9,13 @@ import ZnodeTree
 @testable import Edits
 @testable import Replica
 
-/// A repair depends only on the znodes that it changes.
+/// A repair depends only on the znodes that it has compared.
 @Suite struct RepairTests {
     private static let start = #"{"config":{"a":"1","b":2},"beat":0,"jobs":{"job-0000000001":"x"}}"#
 
     private static func create(_ path: ZnodePath, _ mode: CreateOperation.Mode) -> Writer {
         Writer(testDescription: "create \(path)") { _ in
-            .create(path, data: [], CreateOptions(mode: mode, parents: true))
+            PlannedWrite(write: .create(path, data: [], CreateOptions(mode: mode, parents: true)))
         }
     }
 
@@ -30,19 +30,28 @@ import ZnodeTree
         PlanningContext(tree: tree, credentials: Credentials(role: .admin))
     }
 
+    private func overtaken(_ tree: DataTree) -> PlanningContext {
+        var second = basis(tree)
+        second.progress.addCollision()
+        return second
+    }
+
     // MARK: Guards
 
     @Test(arguments: [
         (Writer.set("/elsewhere", "1"), Race.Outcome.ordered), (.set("/app/beat", "9"), .ordered),
-        (.set("/app/config/new", "1"), .ordered), (.remove("/app/jobs"), .ordered),
+        (.set("/app/config/new", "1"), .ordered), (.remove("/app/jobs"), .collided),
         (.set("/app/config/b", "3"), .collided), (.remove("/app/config"), .collided),
         (.document(#"{"config":{"c":"3"}}"#), .collided),
     ])
-    func `an import without prune depends on what it writes`(rival: Writer, wanted: Race.Outcome) {
+    func `an import without prune depends on the paths of its source`(
+        rival: Writer, wanted: Race.Outcome
+    ) {
         var race = Race([.document(Self.start)])
         let backup = race.tree
         race.run(.remove("/app/config/b"))
-        let rescue = Writer.restore("/", to: backup, .init(replaces: false, prunes: false))
+        let rescue = Writer.restore(
+            "/", to: backup, .init(replaces: false, prunes: false), wasOvertaken: true)
         let outcome = race.overtake(rescue, by: [rival])
         #expect(outcome == wanted)
     }
@@ -52,7 +61,8 @@ import ZnodeTree
         let good = race.tree
         for writer in [Writer.document(#"{"a":"1"}"#), .remove("/app/a")] { race.run(writer) }
         let outcome = race.overtake(
-            .restore("/app", to: good, .init(except: ["/app/k"])), by: [.document(#"{"a":"2"}"#)])
+            .restore("/app", to: good, .init(except: ["/app/k"]), wasOvertaken: true),
+            by: [.document(#"{"a":"2"}"#)])
         #expect(outcome == .collided)
     }
 
@@ -62,7 +72,7 @@ import ZnodeTree
         let backup = Race([.set("/app", "x"), .set("/app/c%2Fd", "")]).tree
         race = Race([.set("/app", "x")])
         let outcome = race.overtake(
-            .restore("/app", to: backup, .init(prunes: false)),
+            .restore("/app", to: backup, .init(prunes: false), wasOvertaken: true),
             by: [.restore("/app", to: withLeftover, .init())])
         #expect(outcome == .collided)
     }
@@ -72,7 +82,7 @@ import ZnodeTree
         let backup = race.tree
         race.run(.remove("/app/f/a"))
         let outcome = race.overtake(
-            .restore("/app", to: backup, .init(prunes: false)),
+            .restore("/app", to: backup, .init(prunes: false), wasOvertaken: true),
             by: [.remove("/app/f"), .set("/app/f", "own")])
         #expect(outcome == .collided)
     }
@@ -83,10 +93,10 @@ import ZnodeTree
         source.upsert("/app/a", .container, data: [], acl: [])
         var race = Race([.document(#"{"a":""}"#)])
         let tighten = Writer(testDescription: "acl") { _ in
-            .setACL("/app/a", [ACL(.read, .anyone)], .none)
+            PlannedWrite(write: .setACL("/app/a", [ACL(.read, .anyone)], .none))
         }
         let outcome = race.overtake(
-            .restore("/app", to: source, .init(prunes: false)), by: [tighten])
+            .restore("/app", to: source, .init(prunes: false), wasOvertaken: true), by: [tighten])
         #expect(outcome == .collided)
     }
 
@@ -96,7 +106,7 @@ import ZnodeTree
         race.run(.document(#"{"f":{"a":null}}"#))
         let write = try Writer.restore("/app/f/a", to: backup, .init(prunes: false))
             .plan(basis(race.tree))
-        guard case .transaction(let steps)? = write else { throw Problem(.internalError) }
+        guard case .transaction(let steps)? = write?.write else { throw Problem(.internalError) }
         #expect(Set(steps.map(\.operation.path)) == ["/app/f", "/app/f/a"])
     }
 
@@ -117,7 +127,7 @@ import ZnodeTree
         #expect(visited == ["/ true", "/n5 true", "/new false"])
     }
 
-    @Test func `a change that fits only without its single guards guards their folder`() throws {
+    @Test func `a change that fits only without its single guards guards its subtree`() throws {
         var (now, source) = (DataTree(), DataTree())
         let name = String(repeating: "n", count: 200)
         for path: ZnodePath in ["/app", "/app/f"] {
@@ -129,19 +139,18 @@ import ZnodeTree
             now.upsert(path, .persistent, data: [1], acl: ACL.open)
             source.upsert(path, .persistent, data: [2], acl: [])
         }
-        var change = TreeChange(path: "/app", target: source, rules: .init(prunes: false))
-        guard case .transaction(let steps)? = try change.plan(basis(now)).write(at: 0)?.write else {
+        let change = TreeChange(path: "/app", target: source, rules: .init(prunes: false))
+        guard case .transaction(let steps)? = try change.plan(overtaken(now)).write(at: 0)?.write
+        else {
             throw Problem(.internalError)
         }
-        #expect(steps.filter { $0.condition != .none }.map(\.operation.path) == ["/app/f"])
-        change.rules = .init(except: ["/app/f/busy"])
-        change.approved = [.missing]
-        let refusal = #expect(throws: Problem.self) { try change.plan(basis(now)) }
-        #expect(refusal?.detail.contains("--in-steps") == true)
+        #expect(steps.filter { $0.condition != .none }.map(\.operation.path) == ["/app"])
     }
 
-    @Test(arguments: [(false, Race.Outcome.collided), (true, .ordered)])
-    func `ephemerals delay a rollback only once`(wasOvertaken: Bool, wanted: Race.Outcome) {
+    @Test(arguments: [(false, Race.Outcome.ordered), (true, .collided)])
+    func `only the guard of a subtree spares a new ephemeral`(
+        wasOvertaken: Bool, wanted: Race.Outcome
+    ) {
         var race = Race([.document(Self.start), .set("/app/instances", "")])
         let good = race.tree
         race.run(.set("/app/config/b", "3"))
@@ -180,8 +189,8 @@ import ZnodeTree
         (#"{"a":1}"#, #"{"f":{"x":"1","y":"2"}}"#, "/app/f/x", #"{"a":1,"f":{"x":"1"}}"#),
         // An exception that is missing does not return, and its ancestor stays all the same.
         (#"{"a":1,"b":1}"#, #"{"b":null}"#, "/app/b", #"{"a":1}"#),
-        (#"{"a":1}"#, #"{"f":{"y":1}}"#, "/app/f/x", #"{"a":1,"f":""}"#),
-        (#"{"a":1}"#, #"{"f":{"g":{"y":1}}}"#, "/app/f/g/x/x/x/x/x", #"{"a":1,"f":{"g":""}}"#),
+        (#"{"a":1}"#, #"{"f":{"y":1}}"#, "/app/f/x", #"{"a":1,"f":{}}"#),
+        (#"{"a":1}"#, #"{"f":{"g":{"y":1}}}"#, "/app/f/g/x/x/x/x/x", #"{"a":1,"f":{"g":{}}}"#),
     ])
     func `a rollback leaves its exceptions as they are`(
         good: String, bad: String, except: ZnodePath, wanted: String
@@ -212,12 +221,15 @@ import ZnodeTree
             isAtomic: isAtomic)
         for writer in [Writer.set("/app/beat", "1"), .set("/app/job", "1")] { race.run(writer) }
         if isApproved { change.approved = [try change.compare(basis(race.tree)).tag] }
-        let plan = try change.plan(basis(race.tree))
-        for writer in [Writer.set("/app/beat", "2"), .remove("/app/job")] { race.run(writer) }
+        let plan = try change.plan(overtaken(race.tree))
+        race.run(.set("/app/beat", "2"))
+        if !isAtomic { race.run(.remove("/app/job")) }
         let isAccepted = race.run(
-            Writer(testDescription: "step") { plan.write(at: 0, latest: $0.tree)?.write })
+            Writer(testDescription: "step") { plan.write(at: 0, latest: $0.tree) })
         #expect(isAccepted == !isApproved)
-        #expect(text(race) == (isApproved ? #"{"beat":2}"# : #"{"beat":0}"#))
+        #expect(
+            text(race)
+                == (isApproved ? #"{"beat":2\#(isAtomic ? #","job":1"# : "")}"# : #"{"beat":0}"#))
     }
 
     @Test func `counters and queues look in use, and edited keys do not`() {
@@ -267,7 +279,9 @@ import ZnodeTree
 
     @Test func `an undo refuses a folder that has returned with a value or another ACL`() throws {
         let guarded = Writer(testDescription: "create") { _ in
-            .create("/app", data: [], CreateOptions(acl: [ACL([.read, .create], .anyone)]))
+            PlannedWrite(
+                write: .create(
+                    "/app", data: [], CreateOptions(acl: [ACL([.read, .create], .anyone)])))
         }
         for rival in [.set("/app", "own"), guarded] {
             var race = Race([.document(#"{"a":1}"#), .remove("/app")])

@@ -22,7 +22,7 @@ import Testing
             await lone.patch(flatDocument(0..<9))
             let first = await lone.get(target)
             let hash = Digest.sha256(first.body).hexadecimal.prefix(32)
-            #expect(first.headers["ETag"] == #""d\#(hash)""#)
+            #expect(first.headers["ETag"] == #""d\#(hash)e""#)
             for number in 2...10 {
                 await lone.patch(#"{"k1":\#(number)}"#)
                 let answer = await lone.get(target, since(first))
@@ -31,7 +31,7 @@ import Testing
                 #expect(whole.headers["Content-Type"] == "application/json")
                 #expect(await lone.get(target, since(answer)).status == 304)
                 if number == 10 { return #expect(answer.text == whole.text) }
-                #expect(answer.text == #"{"k1":"\#(number)"}\#n"#)
+                #expect(answer.text == #"{"k1":\#(number)}\#n"#)
                 #expect(answer.headers["Content-Type"] == "application/merge-patch+json")
                 #expect(answer.headers["Cache-Control"] == "no-store")
             }
@@ -82,7 +82,7 @@ import Testing
     @Test func `a condition is not judged by an outdated rendering`() async throws {
         try await LoneGateway.run(Teams.options) { lone in
             await lone.patch(#"{"a":1}"#)
-            let read = await lone.get(target + "?values=json")
+            let read = await lone.get(target)
             #expect(await lone.patch(#"{"a":2}"#, read.approval).status == 200)
             #expect(await lone.patch(#"{"a":3}"#, read.approval).status == 412)
         }

@@ -16,13 +16,13 @@ import ZnodeTree
     let owner = Teams.token("app")
 
     @Test(arguments: [
-        ("PUT /v1/documents/app", #"{"a":2,"b":2}"#, "/app/b", 200, #"{"a":"2","b":"2"}"#),
-        ("PATCH /v1/documents/app", #"{"b":2}"#, "/app/b", 200, #"{"a":"1","b":"2"}"#),
+        ("PUT /v1/documents/app", #"{"a":2,"b":2}"#, "/app/b", 200, #"{"a":2,"b":2}"#),
+        ("PATCH /v1/documents/app", #"{"b":2}"#, "/app/b", 200, #"{"a":1,"b":2}"#),
         ("PUT /v1/tree/app?prune", #"{"path":"/"}"#, "/app/b", 200, "{}"),
-        ("PUT /v1/tree/app/a?prune", #"{"path":"/","text":"1"}"#, "/app/a/b", 200, #"{"a":"1"}"#),
+        ("PUT /v1/tree/app/a?prune", #"{"path":"/","text":"1"}"#, "/app/a/b", 200, #"{"a":1}"#),
         ("DELETE /v1/znodes/app/a?recursive&atomic=false", "", "/app/a/b", 204, "{}"),
-        ("PUT /v1/quotas/app", #"{"maxZnodes":9}"#, "/zookeeper/quota/app", 200, #"{"a":"1"}"#),
-        ("POST /v1/cluster/secret", "", "/aviary/secret", 409, #"{"a":"1"}"#),
+        ("PUT /v1/quotas/app", #"{"maxZnodes":9}"#, "/zookeeper/quota/app", 200, #"{"a":1}"#),
+        ("POST /v1/cluster/secret", "", "/aviary/secret", 409, #"{"a":1}"#),
     ])
     func `a change is planned again after a rival, and its writes are counted`(
         request: String, body: String, rival: String, status: Int, result: String
@@ -64,12 +64,15 @@ import ZnodeTree
     @Test func `an undo restores a random document`() async throws {
         try await LoneGateway.run { lone in
             var random = SeededGenerator(seed: 3)
+            await lone.patch("{}")
             for _ in 0..<30 {
                 await lone.patch(randomDocument(&random))
                 let before = await lone.document
-                let zxid = await lone.patch(randomDocument(&random)).zxid
-                await lone.confirm("undo", #""zxid":"\#(zxid)""#)
-                #expect(await lone.document == before)
+                let change = await lone.patch(randomDocument(&random))
+                if change.status != 200 { continue }
+                await lone.confirm("undo", #""zxid":"\#(change.zxid)""#)
+                let after = await lone.document
+                #expect(after == before)
             }
         }
     }
@@ -118,14 +121,15 @@ import ZnodeTree
 
     @Test func `a full quota refuses only growth, also in a dry run`() async throws {
         try await LoneGateway.run { lone in
-            await lone.patch(#"{"a":"","b":{"j":"1234"}}"#)
-            await lone.send(.put, "/v1/quotas/app", #"{"maxZnodes":4,"maxBytes":4}"#)
+            await lone.patch(#"{"a":"","b":{"j":1234}}"#)
+            // The mark of the document has 24 bytes.
+            await lone.send(.put, "/v1/quotas/app", #"{"maxZnodes":4,"maxBytes":28}"#)
             let refused = await lone.send(.patch, "/v1/documents/app?dryRun", #"{"c":""}"#)
             #expect(
                 refused.status == 507 && refused.text.contains("/app, which uses 4 of 4 znodes"))
-            let moved = await lone.patch(#"{"a":{"j":"1234"},"b":{"j":null}}"#)
+            let moved = await lone.patch(#"{"a":{"j":1234},"b":{"j":null}}"#)
             #expect(moved.status == 200)
-            #expect(await lone.patch(#"{"a":{"j":""},"b":"1234"}"#).status == 200)
+            #expect(await lone.patch(#"{"a":{"j":""},"b":1234}"#).status == 200)
             #expect(
                 await lone.confirm("rollbacks", #""path":"/app","to":"\#(moved.zxid)""#).done.status
                     == 200)

@@ -136,3 +136,19 @@ import Testing
         }
     }
 }
+
+extension ForwardingTests {
+    @Test(arguments: [
+        ("GET /v1/documents/a", "", true), ("PUT /v1/documents/a", #"{"a":1}"#, true),
+        ("GET /v1/documents/a?values=text", "", false), ("GET /v1/znodes/a", "", false),
+        ("PATCH /v1/documents/a", #"{"a":{".":1}}"#, false),
+    ])
+    func `a document is exact, also at a node of 0.8`(line: String, body: String, isAdded: Bool)
+        throws
+    {
+        let head = head(line, [], isVersion10: false)
+        let forwarding = try Forwarding(
+            head, RouteSummary(of: head), body: Array(body.utf8), timeout: .seconds(1), now: start)
+        #expect(forwarding.request.target.contains("values=exact") == isAdded)
+    }
+}

@@ -102,7 +102,7 @@ def change(chance, names, folder, depth=0):
     return folder | {name: chance.choice(LEAVES)}
 
 
-@pytest.mark.parametrize("values", ["text", "json", "exact"])
+@pytest.mark.parametrize("values", ["text", "exact"])
 def test_patched_and_whole_documents_agree(ensemble, start, path, values):
     chance, document = random.Random(values), {"padding": "x" * 1000}
     put(ensemble, path, document)

@@ -132,7 +132,7 @@ def _past(call):
 
 def _documents(call):
     call("PUT /v1/documents/site", {"web": {"one": "10.0.0.7:80"}, "limit": 5})
-    call("GET /v1/documents/site?values=json")
+    call("GET /v1/documents/site?values=text")
     call("PUT /v1/documents/site", {})
     changes = {"limit": 6, "new": "a"}
     tag = call("PATCH /v1/documents/site?dryRun", changes).etag

@@ -16,6 +16,7 @@ VERSIONS = ["b223883", "2af00509", "4cecbe40", "e01a2121", "38845cf0", "146a9b74
 
 # The history of these folders gets older with every day.
 SETTINGS = {"history.retention.time": "9000d"}
+TEXTS = f"{DOCUMENT}?values=text"
 
 
 @pytest.fixture(params=VERSIONS)
@@ -42,11 +43,13 @@ def check(http, expected):
     """Everything is there, and goes on from there."""
     assert known(read(http), expected["answers"]) == expected["answers"]
     for target, answer in expected.get("others", {}).items():
-        assert known(http.get(target).expect(200).json, answer) == answer, target
+        # Before 0.9, the default was the view `text`.
+        now = http.get(TEXTS if target == DOCUMENT else target).expect(200).json
+        assert known(now, answer) == answer, target
     if document := expected.get("document"):
-        assert http.get(DOCUMENT).expect(200).etag == document["tag"]
+        assert http.get(TEXTS).expect(200).etag == document["tag"]
         http.post("/v1/undo", {"zxid": document["patch"]}).expect(200)
-        assert http.get(DOCUMENT).json == document["before"]
+        assert http.get(TEXTS).json == document["before"]
         assert http.get(znode(LARGE, raw=True)).body == LARGE_VALUE
     token = expected["session"]["token"]
     http.put(znode(EPHEMERAL, mode="ephemeral"), "y", Aviary_Session=token).expect(200)

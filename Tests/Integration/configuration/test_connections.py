@@ -96,7 +96,7 @@ def test_a_change_costs_its_own_size(cli, relays, http, top):
     assert connections(relays) == before
 
 
-@pytest.mark.parametrize("values", ["text", "json", "exact"])
+@pytest.mark.parametrize("values", ["text", "exact"])
 def test_patched_and_whole_documents_agree(cli, http, top, values):
     options = (top, "-r", "--json", "--values", values)
     http.put(f"/v1/znodes{top}/filler?parents=true", "x" * 500).expect(201)

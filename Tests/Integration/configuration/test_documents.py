@@ -32,13 +32,12 @@ VALUES = [
 ]
 
 
-@pytest.mark.parametrize("values", ["text", "json"])
 @pytest.mark.parametrize("method", ["PUT", "PATCH"])
-def test_writing_back_changes_nothing(http, top, values, method):
+def test_writing_back_changes_nothing(http, top, method):
     for number, value in enumerate(VALUES):
         http.put(znode(f"{top}/{number}/leaf", parents=True), value).expect(201)
         http.put(znode(f"{top}/{number}"), value).expect(200)
-    read = http.get(document(top, values=values)).expect(200)
+    read = http.get(document(top)).expect(200)
     assert changes(http.request(method, document(top), read.body, {"If-Match": read.etag})) == []
     http.put(document(top + "-copy"), read.body).expect(200)
     for number, value in enumerate(VALUES):
@@ -46,32 +45,37 @@ def test_writing_back_changes_nothing(http, top, values, method):
 
 
 def test_literals_keep_their_text(http, top):
-    http.put(document(top), '{"a": 1.10, "b": [1,  2], "c": {}, "d": null, ".": false}').expect(200)
-    assert http.get(document(top)).text == '{".":"false","a":"1.10","b":"[1,  2]","c":""}\n'
-    assert (
-        http.get(document(top, values="json")).text == '{".":false,"a":1.10,"b":[1,  2],"c":""}\n'
-    )
-    assert http.get(document(top + "/a")).json == {".": "1.10"}
+    http.put(document(top), '{"a": 1.10, "b": [1,  2], "c": {}, "d": null, "e": "2"}').expect(200)
+    assert http.get(document(top)).text == '{"a":1.10,"b":[1,  2],"c":{},"d":null,"e":"2"}\n'
+    texts = http.get(document(top, values="text"))
+    assert texts.text == '{"a":"1.10","b":"[1,  2]","c":"","d":"","e":"2"}\n'
+    assert http.get(document(top + "/a")).text == '{".":1.10}\n'
+    # The other view has another tag, but it names the same state.
+    http.get(document(top), If_None_Match=texts.etag).expect(200)
+    http.patch(document(top), {"f": 1}, If_Match=texts.etag).expect(200)
+    for values in ("text", "json"):
+        refusal = http.patch(document(top, values=values), {}).problem(400, "bad-parameter")
+        assert "exact" in refusal["detail"]
 
 
 def test_a_put_that_deletes_needs_a_condition(http, top):
-    http.put(document(top), {"a": "1", "b": "2"}, If_None_Match="*").expect(200)
-    http.put(document(top), {"a": "1"}).problem(428, "precondition-required")
+    http.put(document(top), {"a": 1, "b": 2}, If_None_Match="*").expect(200)
+    http.put(document(top), {"a": 1}).problem(428, "precondition-required")
     http.put(document(top), {}, If_None_Match="*").problem(412, "precondition-failed")
     http.put(document(top) + "/", {}, If_Match="*").problem(400, "bad-path")
-    preview = http.put(document(top, dryRun=True), {"a": "3"}).expect(200)
+    preview = http.put(document(top, dryRun=True), {"a": 3}).expect(200)
     assert preview.json["results"] == [
         {"op": "delete", "path": f"{top}/b", "old": "2"},
         {"op": "set", "path": f"{top}/a", "old": "1", "new": "3"},
     ]
     http.put(znode(top + "/c")).expect(201)
-    http.put(document(top), {"a": "3"}, If_Match=preview.etag).problem(412, "precondition-failed")
-    assert len(changes(http.put(document(top), {"a": "1"}, If_Match="*"))) == 2
+    http.put(document(top), {"a": 3}, If_Match=preview.etag).problem(412, "precondition-failed")
+    assert len(changes(http.put(document(top), {"a": 1}, If_Match="*"))) == 2
 
 
 @pytest.mark.parametrize(
     "body",
-    ["", "[]", "null", '"a"', '{"a":{"/base64":"!"}}'],
+    ["", "[]", "null", '"a"', '{"a":{".":1}}'],
 )
 def test_a_bad_body_changes_nothing(http, top, body):
     http.patch(document(top), body).problem(400, "bad-request", "bad-path")
@@ -179,15 +183,9 @@ def _merged(target, patch):
     result = dict(target) if isinstance(target, dict) else {}
     for name, value in patch.items():
         result[name] = _merged(result.get(name), value)
-    return {name: value for name, value in result.items() if value is not None}
-
-
-def _as_read(value, *, is_top=True):
-    if not isinstance(value, dict):
-        return value
-    if not is_top and value.keys() <= {"."}:
-        return value.get(".", "")
-    return {name: _as_read(each, is_top=False) for name, each in value.items()}
+        if value is None:
+            del result[name]
+    return result
 
 
 def test_concurrent_writers_agree_with_the_model(ensemble, http, top):
@@ -199,7 +197,11 @@ def test_concurrent_writers_agree_with_the_model(ensemble, http, top):
             for _ in range(50):
                 method, body = rng.choice(["PUT", "PATCH", "PATCH", "PATCH"]), _random(rng)
                 headers = {"If-Match": "*"} if method == "PUT" else {}
-                done = client.request(method, document(top), json.dumps(body), headers).expect(200)
+                target = document(top, values="exact")
+                done = client.request(method, target, json.dumps(body), headers).expect(200, 409)
+                if done.status == 409:
+                    done.problem(409, "has-own-value")
+                    continue
                 steps.append((done.json["zxid"], not done.json["results"], method, body))
                 read = client.get(document(top)).expect(200)
                 assert read.headers["Aviary-Zxid"] >= done.json["zxid"]
@@ -214,7 +216,7 @@ def test_concurrent_writers_agree_with_the_model(ensemble, http, top):
             assert content.json == state, zxid
             assert tags.setdefault(content.etag, state) == state
             continue
-        before, state = state, _as_read(_merged(state if method == "PATCH" else {}, content))
+        before, state = state, _merged(state, content) if method == "PATCH" else content
         assert (before == state) == is_idle, zxid
     assert len(tags) == len({json.dumps(each, sort_keys=True) for each in tags.values()}) > 50
 
@@ -263,8 +265,8 @@ def test_checks_of_values_make_a_counter(ensemble, http, top):
 
 
 def test_search_and_sizes(http, root, top):
-    many = {f"Key{number:03}": "12" for number in range(600)}
-    http.put(document(top), {"a": many, "key": {"key": "1"}, "z": {"key": "123"}}).expect(200)
+    many = {f"Key{number:03}": 12 for number in range(600)}
+    http.put(document(top), {"a": many, "key": {"key": 1}, "z": {"key": 123}}).expect(200)
     hide(root, top + "/key")
     found, cursor = [], top
     while cursor:
@@ -275,7 +277,8 @@ def test_search_and_sizes(http, root, top):
         f"{top}/z/key"
     ]
     sizes = http.get(f"/v1/sizes{top}?limit=1").expect(200).json
-    assert (sizes["znodes"], sizes["bytes"], sizes["hidden"]) == (605, 1203, 1)
+    # The mark of the document has 24 bytes.
+    assert (sizes["znodes"], sizes["bytes"], sizes["hidden"]) == (605, 1203 + 24, 1)
     assert sizes["children"] == [{"name": "a", "znodes": 601, "bytes": 1200}]
 
 

@@ -85,12 +85,9 @@ def test_apply_and_get(cli, http, top):
         "pw: null\npin: '1234'\nlimits: {}\nlabels: {example.org/tier: web}\nhosts: [a, {b: 0.5}]"
     )
     (cli.folder / "a.yaml").write_text(text)
-    assert "limits, pin, pw. --values exact" in cli.run("apply", top, "a.yaml", "-y").stderr
-    assert (
-        f'~ {top}/pw: "" -> null (string -> null)'
-        in cli.run("apply", top, "a.yaml", "-y", "--values", "exact").stdout
-    )
-    printed = cli.run("get", top, "--format", "yaml", "--values", "exact").stdout
+    assert cli.run("apply", top, "a.yaml", "-y").stderr == ""
+    cli.run("diff", top, "a.yaml", "--values", "exact")
+    printed = cli.run("get", top, "--format", "yaml").stdout
     assert yaml.safe_load(printed) == yaml.safe_load(text)
     assert (
         cli.run("exec", top, "--", "sh", "-c", "echo $PW,$LABELS_EXAMPLE_ORG_TIER").stdout

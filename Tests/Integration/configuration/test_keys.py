@@ -93,7 +93,7 @@ class Model:
         target = "/v1/tree" + quote(self.path(top))
         query = f"onConflict={'replace' if replaces else 'skip'}&prune={prunes}&atomic={is_atomic}"
         lines = self.http.get(f"{target}?at={zxid}").expect(200).body
-        self.record(self.http.put(f"{target}?{query}", lines), undoes=is_atomic)
+        self.record(self.http.put(f"{target}?{query}", lines, If_Match="*"), undoes=is_atomic)
 
     def undo(self, _key, _top, place):
         zxid, after, undoes = self.past[place]
@@ -147,7 +147,7 @@ def test_a_type_is_as_protected_as_its_key(http, cli, top):
 def test_a_key_is_not_restored_without_its_type(http, top):
     zxid = patch(http, top, {"tag": "1.10"}).json["zxid"]
     patch(http, top, {"tag": "latest"}).expect(200)
-    http.put(f"/v1/znodes{top}", "own").expect(200)
+    patch(http, top, {".": "own"}).expect(200)
     assert roll_back(http, f"{top}/tag", zxid).expect(409).json["path"] == top
 
 
@@ -174,10 +174,12 @@ def test_people_see_real_names_and_types(http, cli, top):
     patch(http, top, {"a/b": 1}).expect(200)
     preview = cli.run("rollback", top, "--to", zxid, "--dry-run").stdout
     assert preview == f'change\t{top}/"a/b" (number -> string)\n'
-    assert "aviary undo" in cli.run("set", top, "").stderr
+    cli.run("set", top, "")
+    assert "has-own-value" in cli.run("set", top, "x", status=65).stderr
+    assert json.loads(cli.run("get", top, "-r").stdout) == {"a/b": 1, "none": None}
 
 
 def test_forget_names_the_escaped_key(http, shell, node, top):
     patch(http, top, {"example.org/me": "hunter2"}).expect(200)
-    ended = shell.use([node], "root").run("forget", f"{top}/example.org/me", "-y", "--json")
-    assert f"{top}/example.org%2Fme" in json.loads(ended.stdout)["warning"]
+    ended = shell.use([node], "root").run("forget", f"{top}/example.org/me", "-y", status=66)
+    assert f"{top}/example.org%2Fme" in ended.stderr

@@ -17,7 +17,7 @@ def test_taking_and_releasing_a_lock_restarts_nothing(cli, http, top):
     session = http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json
     for queue in (f"locks{top}", f"locks{top}/migrate", f"elections{top}/shop"):
         http.post(f"/v1/{queue}", {"value": "me"}, Aviary_Session=session["token"]).expect(201)
-    assert "__lock__" in http.get(document(top)).text
+    assert "__lock__" not in http.get(document(top)).text
     printed = cli.run("get", top, "--format", "env").stdout
     assert "__LOCK__" not in printed and "MIGRATE=" in printed
 

@@ -51,12 +51,13 @@ def test_undo_keeps_later_changes(http, top):
     http.put(znode(top + "/later"), "3").expect(201)
     assert len(undo(http, mistake, dryRun=True).expect(200).json["results"]) == 5
     undone = undo(http, mistake).expect(200)
-    assert http.get(document(top)).json == {"a": "1", "gone": {"b": "2"}, "later": "3"}
+    assert http.get(document(top)).json == {"a": "1", "gone": {"b": "2"}, "later": 3}
     assert http.get(acl(top + "/gone/b")).json == entries
     undo(http, mistake).problem(409, "cannot-undo")
     undo(http, undone).expect(200)
     undo(http, http.put(acl(top), entries).expect(200)).expect(200)
-    http.put(znode(top), "writable again").expect(200)
+    http.put(znode(top + "/a"), "x").expect(200)
+    http.put(znode(top), "").expect(200)
 
 
 def test_the_undo_of_an_owner_is_audited(node, http, top):

@@ -24,7 +24,7 @@ def random_value(chance, depth=0):
     return chance.choice([None, "", "7", 7, 1.5, True, [None, {"a": None}], '"}\\'])
 
 
-@pytest.mark.parametrize("values", ["text", "json", "exact"])
+@pytest.mark.parametrize("values", ["text", "exact"])
 def test_a_reader_that_moves_between_nodes_has_the_whole_document(ensemble, http, top, values):
     chance, target, patches = random.Random(SEED), document(top, values=values), 0
     http.put(document(top), {}).expect(200)

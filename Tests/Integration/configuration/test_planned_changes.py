@@ -22,14 +22,21 @@ def verdict(answer):
     return answer.json.get("code", "ok")
 
 
+def _write_some(send, path, rng):
+    """A folder's own value can be in the way of a note."""
+    while (answer := send(document(path, values="exact"), _random(rng))).status == 409:
+        answer.problem(409, "has-own-value")
+    return answer.expect(200)
+
+
 def test_a_dry_run_and_its_write_agree_on_each_node(ensemble, root, top):
     rng, seen = random.Random(SEED), Counter()
     owners = [as_user(member, "olga") for member in ensemble]
     for number in range(150):
         path = f"{top}/{number}"
-        moment = root.put(document(path), _random(rng)).expect(200).zxid
+        moment = _write_some(root.put, path, rng).zxid
         lines = root.get(tree(path)).body
-        last = root.patch(document(path), _random(rng)).expect(200)
+        last = _write_some(root.patch, path, rng)
         for line in root.get(tree(path)).text.splitlines():
             if rng.random() < 0.2:
                 entry = {"scheme": "world", "id": "anyone", "perms": rng.sample(PERMISSIONS, 4)}
@@ -40,8 +47,8 @@ def test_a_dry_run_and_its_write_agree_on_each_node(ensemble, root, top):
         rollback = {"path": path, "to": moment, "restoreAcl": True, "atomic": rng.random() < 0.5}
         method, target, body = rng.choice(
             [
-                ("PUT", document(path) + "?", json.dumps(_random(rng))),
-                ("PATCH", document(path) + "?", json.dumps(_random(rng))),
+                ("PUT", document(path, values="exact") + "&", json.dumps(_random(rng))),
+                ("PATCH", document(path, values="exact") + "&", json.dumps(_random(rng))),
                 ("PUT", tree(path, prune=True, onConflict="replace") + "&", lines),
                 ("POST", "/v1/rollbacks", rollback),
                 ("POST", "/v1/undo", {"zxid": last.zxid}),
@@ -72,7 +79,7 @@ def test_200_clients_add_their_keys_at_once(ensemble, http, top):
         with ensemble[number % 3 + 1].client() as client:
             client.get("/livez")
             barrier.wait()
-            return client.patch(document(top), {f"k{number}": "1"}).expect(200).zxid
+            return client.patch(document(top), {f"k{number}": 1}).expect(200).zxid
 
     with ThreadPoolExecutor(200) as pool:
         last = max(pool.map(add, range(200)))

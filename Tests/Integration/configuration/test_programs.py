@@ -121,13 +121,13 @@ def test_checks_leave_no_zombies(cli, top, container):
 def test_strict_keeps_the_last_good_file_and_cache(cli, http, top, render):
     (cli.folder / "t").write_text("{{a}}{{#hosts}}<{{.}}>{{/hosts}}")
     http.put(znode(top + "/hosts"), "[1,2]").expect(201)
-    running = cli.start("aviary", *render, "--strict", "--values", "json", "--cache", "cache")
+    running = cli.start("aviary", *render, "--strict", "--cache", "cache")
     wait_for(cli, "out", "1<1><2>")
     http.delete(znode(top + "/a")).expect(204)
     eventually(lambda: "nothing is written" in running.output(), "the state is refused")
     assert "a has no value" in cli.run(*render, "--strict", "--once", status=66).stderr
     assert cli.text("out") == "1<1><2>"
-    assert json.loads(cli.text("cache"))["document"] == {"a": 1, "hosts": [1, 2]}
+    assert json.loads(cli.text("cache"))["document"] == {"a": "1", "hosts": [1, 2]}
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
@@ -142,8 +142,8 @@ def test_habits_in_a_template_from_windows(cli, http, top, render, encoding):
     assert cli.run(*command, "--strict").stderr == ""
     assert (cli.folder / "out").read_bytes() == b"{{$value}} false\n\n"
     save("{{a}}", "{{#pool}}{{.}}{{else}}10{{/pool}}")
-    assert "line 2: {{else}}" in cli.run(*command, "--strict", status=66).stderr
-    assert "{{^pool}}" in cli.run(*command).stderr and cli.text("out") == "1\n\n"
+    assert "line 2: {{else}}" in cli.run(*command, status=66).stderr
+    assert "{{^pool}}" in cli.run(*command, "--no-strict").stderr and cli.text("out") == "1\n\n"
     save("{{a}}", "summary: {{$value}} errors")
     assert "line 2: {{$value}}" in cli.run(*command, status=64).stderr
 

@@ -104,12 +104,13 @@ def test_a_rollback_of_a_busy_queue_gives_up(cli, http, top, good):
     assert state(http, top) == ("red", "12", 3)
 
 
-def test_a_rollback_with_yes_warns_and_takes_exceptions(cli, http, top, good):
+def test_a_rollback_with_yes_takes_exceptions(cli, http, top, good):
     cli.run("rollback", top, "--to", good, "-y", "--except", f"{top}/job", status=64)
-    ended = cli.run("rollback", top, "--to", good, "-y", "--json", "--except", f"{top}/jobs")
-    assert f"using {top}/count (12 writes)." in ended.stderr
-    assert json.loads(ended.stdout)["except"] == [f"{top}/jobs"]
-    assert state(http, top) == ("blue", "0", 1)
+    words = ["rollback", top, "--to", good, "-y", "--json", "--except", f"{top}/jobs"]
+    assert f"using {top}/count (12 writes)." in cli.run(*words, status=65).stderr
+    ended = cli.run(*words, "--except", f"{top}/count")
+    assert json.loads(ended.stdout)["except"] == [f"{top}/count", f"{top}/jobs"]
+    assert state(http, top) == ("blue", "12", 1)
     mistyped = cli.run("rollback", top, "--to", good, "--dry-run", "--except", f"{top}/job")
     assert f"spares nothing at {top}/job:" in mistyped.stderr and "keep" not in mistyped.stdout
     for stray in top, "jobs":
@@ -129,22 +130,22 @@ def test_a_tag_approves_one_difference_and_a_star_any_in_steps(http, top, good):
     assert state(http, top) == ("blue", "0", 0)
 
 
-def test_an_import_that_replaces_warns_of_what_is_in_use(cli, http, top, good):
+def test_the_preview_of_an_import_warns_of_what_is_in_use(cli, http, top, good):
     (cli.folder / "old").write_bytes(http.get(tree(top, at=good)).expect(200).body)
     assert "warning" not in cli.run("import", top, "old", "--on-conflict", "skip").stderr
-    ended = cli.run("import", top, "old", "--on-conflict", "replace", "--prune")
+    ended = cli.run("import", top, "old", "--on-conflict", "replace", "--prune", "--dry-run")
     assert f"{top}/count (12 writes), {top}/jobs (1 sequential" in ended.stderr
 
 
-def test_an_import_that_brings_jobs_back_warns_too(cli, http, top, good):
+def test_an_import_that_brings_jobs_back_is_refused(cli, http, top, good):
     (cli.folder / "old").write_bytes(http.get(tree(top)).expect(200).body)
     http.delete(znode(f"{top}/jobs/job-0000000000")).expect(204)
-    assert f"using {top}/jobs (1 sequential" in cli.run("import", top, "old").stderr
+    assert f"using {top}/jobs." in cli.run("import", top, "old", status=65).stderr
 
 
 @pytest.mark.parametrize("prune", [[], ["--prune"]])
 def test_apply_asks_again_only_for_another_difference(cli, http, top, prune):
-    http.put(document(top), {"a": "1", "b": "1"}).expect(200)
+    http.put(document(top), {"a": 1, "b": 1}).expect(200)
     (cli.folder / "a.yaml").write_text("{a: 2, b: 2}")
     with person(cli, "apply", top, "a.yaml", *prune) as asked:
         asked.read()
@@ -156,7 +157,7 @@ def test_apply_asks_again_only_for_another_difference(cli, http, top, prune):
         session = http.post("/v1/sessions", {}).json["token"]
         http.put(znode(f"{top}/e", mode="ephemeral"), Aviary_Session=session).expect(201)
         asked.agree()
-    assert http.get(document(top)).json == {"a": "2", "b": "2", "e": ""}
+    assert http.get(document(top)).json == {"a": 2, "b": 2, "e": ""}
 
 
 def test_apply_gives_up_on_a_key_that_keeps_changing(cli, http, top):
@@ -171,20 +172,19 @@ def test_apply_gives_up_on_a_key_that_keeps_changing(cli, http, top):
 
 @pytest.mark.parametrize("options", [[], ["--prune"], ["--values", "exact"]])
 @pytest.mark.parametrize("is_held_later", [True, False])
-def test_a_file_with_the_entry_of_a_lock_can_be_applied(cli, http, top, options, is_held_later):
+def test_a_file_that_was_saved_under_a_lock_can_be_applied(cli, http, top, options, is_held_later):
     http.put(document(top), {"a": "x"}).expect(200)
     session = http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json
     http.post(f"/v1/locks{top}/job", {"value": "me"}, Aviary_Session=session["token"]).expect(201)
     text = cli.run("get", top, "--recursive").stdout
-    assert "__lock__" in text
+    assert json.loads(text) == {"a": "x", "job": {}}
     (cli.folder / "a.json").write_text(text.replace('"x"', '"y"'))
     if not is_held_later:
         http.delete(f"/v1/sessions/{session['id']}", Aviary_Session=session["token"]).expect(204)
-    ended = cli.run("apply", top, "a.json", "-y", *options)
-    assert f"skipping the entries of {top}/job" in ended.stderr
+    assert cli.run("apply", top, "a.json", "-y", *options).stderr == ""
     cli.run("diff", top, "a.json", *options)
-    found = http.get(document(top)).expect(200)
-    assert (found.json["a"], "__lock__" in found.text) == ("y", is_held_later)
+    assert http.get(document(top)).json == {"a": "y", "job": {}}
+    assert bool(http.get(f"/v1/locks{top}/job").json["holders"]) == is_held_later
 
 
 def test_a_change_that_is_too_large_names_the_way_that_works(cli, root, node, top):

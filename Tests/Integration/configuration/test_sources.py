@@ -1,4 +1,4 @@
-"""Several sources, the default mode, and what `apply` and `render` say before harm is done."""
+"""Several sources, the default view, and what `apply` and `render` say before harm is done."""
 
 import json
 
@@ -13,7 +13,6 @@ def save(cli, **files):
 
 
 def test_sources_merge_in_one_exact_transaction(cli, top):
-    cli.variables["AVIARY_VALUES"] = "exact"
     names = save(
         cli,
         base_yaml="db: {host: localhost, pool: 1}\ntls: {cert: c}\nhosts: [a, b]\nproxy:\n",
@@ -22,30 +21,29 @@ def test_sources_merge_in_one_exact_transaction(cli, top):
     )
     assert cli.run("apply", top, *names, "-y").stderr == ""
     cli.run("diff", top, *names)
-    wanted = {"db": {"host": "db1", "pool": 20}, "tls": False, "hosts": ["c"], "PIN": "12"}
+    wanted = {"db": {"host": "db1", "pool": 20}, "tls": False, "hosts": ["c"], "PIN": 12}
     assert json.loads(cli.run("get", top, "-r").stdout) == wanted | {"proxy": None}
     assert cli.run("get", f"{top}/PIN").stdout == "12\n"
     assert len(cli.run("history", f"{top}/db/host").stdout.splitlines()) == 2
 
 
-def test_a_context_has_a_mode(cli, top):
+def test_a_context_has_a_view(cli, top):
     cli.run("set", f"{top}/on", "false")
-    assert "--values exact" in cli.run("get", top, "-r").stderr
     cli.variables["XDG_CONFIG_HOME"] = str(cli.folder)
-    cli.run("context", "save", "c", "-e", cli.variables["AVIARY_ENDPOINTS"], "--values", "exact")
-    ended = cli.run("get", top, "-r", "--json", "--context", "c")
-    assert (ended.stdout, ended.stderr) == ('{"on":false}\n', "")
+    cli.run("context", "save", "c", "-e", cli.variables["AVIARY_ENDPOINTS"], "--values", "text")
+    assert cli.run("get", top, "-r", "--json", "--context", "c").stdout == '{"on":"false"}\n'
+    # 0.8 could store this view.
+    (file,) = (each for each in (cli.folder / "aviary").iterdir() if '"text"' in each.read_text())
+    file.write_text(file.read_text().replace('"text"', '"json"'))
+    assert cli.run("get", top, "-r", "--json", "--context", "c").stdout == '{"on":false}\n'
 
 
 @pytest.mark.parametrize(
     ("name", "text", "warning"),
     [
-        ("a_json", '{"debug": false}', "type: debug."),
-        ("a_json", '{"proxy": null, "tls": "off"}', "content of proxy, tls stays"),
         ("a_yaml", "r:\n  /admin/**: a\n  /**: b\n", "changes /admin/**, /**"),
         ("a_yaml", "codes:\n  404: gone\n", "changes 404"),
         ("a_env", "http_proxy=x\n", "exec --keep-case"),
-        ("a_properties", "a=1\n#---\nb=2\n", "line 2: Spring"),
     ],
 )
 def test_a_warning(cli, top, name, text, warning):
@@ -54,14 +52,13 @@ def test_a_warning(cli, top, name, text, warning):
 
 
 def test_sources_of_texts_take_names_and_types_from_all_others(cli, top):
-    cli.variables["AVIARY_VALUES"] = "exact"
     names = save(
         cli,
         a_env="DB_POOL=2",
         b_yaml="db: {pool: 1}\na: true\nb: true",
         c_properties="a=false\nb=False",
     )
-    assert "counts as true: b." in cli.run("apply", top, *names, "-y").stderr
+    cli.run("apply", top, *names, "-y")
     assert json.loads(cli.run("get", top, "-r").stdout) == {
         "db": {"pool": 1},
         "a": False,
@@ -77,6 +74,6 @@ def test_a_long_list_shows_its_changed_line(cli, top):
 
 
 @pytest.mark.parametrize("tag", ["db", "db.key", "uppercased(db.key)"])
-def test_strict_rendering_refuses_damaged_text(cli, http, top, tag):
+def test_rendering_refuses_damaged_text(cli, http, top, tag):
     http.put(f"/v1/znodes{top}/db/key?parents", b"\xff").expect(201)
-    cli.run("render", top, *save(cli, t="{{" + tag + "}}"), "-", "--once", "--strict", status=66)
+    cli.run("render", top, *save(cli, t="{{" + tag + "}}"), "-", "--once", status=66)

@@ -22,7 +22,7 @@ def test_each_writing_command_stores_its_message(cli, http, top):
     (cli.folder / "export").write_bytes(http.get(f"/v1/tree{top}").body)
     (cli.folder / "a.yaml").write_text("a: x")
     run("undo", run("set", f"{top}/a", "2"), "-y")
-    run("apply", top, "a.yaml", "-y")
+    run("apply", top, "a.yaml", "-y", "--retype")
     shown = cli.run("history", top, "--diff").stdout
     assert f"olga  apply 50%41 ü\n~ {top}/a: 1 -> x (number -> string)\n" in shown
     run("rollback", top, "--to", first, "-y")
@@ -34,7 +34,7 @@ def test_each_writing_command_stores_its_message(cli, http, top):
 def test_the_history_has_the_lines_of_the_preview(cli, top):
     def apply(document):
         (cli.folder / "a.json").write_text(json.dumps(document))
-        return cli.run("apply", top, "a.json", "--values", "exact", "-y").stdout
+        return cli.run("apply", top, "a.json", "-y", "--retype").stdout
 
     def changes(text):
         return sorted(line for line in text.splitlines() if line[:2] in ("+ ", "- ", "~ "))
@@ -59,15 +59,17 @@ def test_a_cut_history_names_the_paths_that_fill_it(cli, http, top):
     assert cli.run("history", top, "-n", "1").stderr == ""
 
 
-def test_a_later_file_overrides_or_warns(cli, top):
+def test_a_later_file_overrides_or_is_refused(cli, top):
     (cli.folder / "base.yaml").write_text("other: 1\n---\ndb: {host: a}\n")
 
-    def apply(text):
+    def apply(text, status=0):
         (cli.folder / "prod.yaml").write_text(text)
-        return cli.run("apply", top, "base.yaml", "prod.yaml", "--document", "2", "-y").stderr
+        return cli.run(
+            "apply", top, "base.yaml", "prod.yaml", "--document", "2", "-y", status=status
+        ).stderr
 
     assert "warning" not in apply("# nothing yet\n")
-    assert "db.host beside db/host" in apply("db.host: b\n")
+    assert "line 1: db.host does not override db/host" in apply("db.host: b\n", status=64)
     assert cli.run("get", f"{top}/db/host").stdout == "a\n"
     (cli.folder / "base.yaml").write_text("db: {host: dev}\n---\n# db: {host: a}\n")
     cli.run("apply", top, "base.yaml", "prod.yaml", "--document", "2", "-y", status=64)
@@ -92,7 +94,7 @@ def test_a_secret_is_as_protected_as_it_looks(cli, top):
     assert "any writer" in cli.run("create", f"{top}/pw", "hunter2", *PRIVATE).stderr
     assert cli.run("create", f"{top}/vault", *PRIVATE).stderr == ""
     assert cli.run("set", f"{top}/vault/pw", "hunter2", *PRIVATE).stderr == ""
-    assert "open to all" in cli.run("set", f"{top}/vault/a/b", "x", *ANN).stderr
+    assert cli.run("set", f"{top}/vault/a/b", "hunter2", *ANN).stderr == ""
     assert "hunter2" not in cli.run("history", top, "--diff", *ANN).stdout
     assert "hunter2" in cli.run("history", top, "--diff", "--show-protected", *ANN).stdout
 

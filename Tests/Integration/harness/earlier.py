@@ -94,15 +94,16 @@ def write_with_author(member):
     """Writes a large record and a document. Returns the document's states, and answers by target."""
     http, author = member.http, bearer(admin_token(member))
     http.put(znode(LARGE), LARGE_VALUE, **author).expect(201)
-    before = {"db": {".": "own", "host": "a", "pool": "20"}, "key": {"/base64": "/w=="}}
+    before = {"db": {".": "own", "host": "a", "pool": "twenty"}, "key": {"/base64": "/w=="}}
     http.put(DOCUMENT, before, **author).expect(200)
     changes = json.dumps({"db": {"host": None, "pool": 30}, "list": [1, 2]})
     patch = http.patch(DOCUMENT, changes, Aviary_Message="a larger pool", **author).expect(200).zxid
     history = "/v1/history?path=/document&scope=subtree"
-    answers = {target: http.get(target).expect(200).json for target in (DOCUMENT, history)}
+    texts = f"{DOCUMENT}?values=text"
+    answers = {target: http.get(target).expect(200).json for target in (texts, history)}
     assert {line["author"] for line in answers[history]["transactions"]} == {"admin-token"}
     assert "a larger pool" in [line.get("message") for line in answers[history]["transactions"]]
-    return {"before": before, "patch": patch, "tag": http.get(DOCUMENT).etag}, answers
+    return {"before": before, "patch": patch, "tag": http.get(texts).etag}, answers
 
 
 def unpack(version, folder):

@@ -16,7 +16,7 @@ const hold = say => async lock => {
 const commands = {
   get: async (say, path) => say((await aviary.get(path))?.text ?? null),
   children: async (say, path) => say(await aviary.children(path)),
-  set: async (say, path, value, fence) => say((await aviary.set(path, value, { fence })).zxid),
+  set: async (say, path, value, fence) => say((await aviary.set(path, value, fence ? { fence } : {})).zxid),
   async append(say, path, count) {
     for (let n = 0; n < count; n++) say((await aviary.create(path, `${n}`, { sequential: true })).path)
   },
@@ -38,7 +38,7 @@ const commands = {
   async document(say, path, value, patch) {
     await aviary.putDocument(path, JSON.parse(value))
     await aviary.patchDocument(path, JSON.parse(patch))
-    say((await aviary.getDocument(path, { values: 'json' })).value)
+    say((await aviary.getDocument(path)).value)
   },
   async live(say, path) { for await (const value of aviary.live(path)) say(value) },
   async events(say, path, since) { for await (const event of aviary.events(path, { since })) say(event.path) },

@@ -75,7 +75,7 @@ import Foundation
             }
             try await aviary.putDocument(path, values[0])
             try await aviary.patchDocument(path, values[1])
-            let found = try await aviary.getDocument(path, values: .json)
+            let found = try await aviary.getDocument(path)
             try say(found?.value)
         case "live": for try await value in aviary.live(path) { try say(value) }
         case "events":

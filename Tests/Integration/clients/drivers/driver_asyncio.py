@@ -18,7 +18,7 @@ async def obey(say, name, path, *words):
         case ["children" | "leader"]:
             say(await getattr(aviary, name)(path))
         case ["set", value, *fence]:
-            say((await aviary.set(path, value, fence=next(iter(fence), None))).zxid)
+            say((await aviary.set(path, value, **({"fence": fence[0]} if fence else {}))).zxid)
         case ["append", count]:
             for n in range(int(count)):
                 say((await aviary.create(path, str(n), sequential=True)).path)
@@ -45,7 +45,7 @@ async def obey(say, name, path, *words):
         case ["document", value, patch]:
             await aviary.put_document(path, json.loads(value))
             await aviary.patch_document(path, json.loads(patch))
-            say((await aviary.get_document(path, values="json")).value)
+            say((await aviary.get_document(path)).value)
         case ["live"]:
             async for value in aviary.live(path):
                 say(value)

@@ -31,14 +31,14 @@ const page = () => new Response('Back soon', { status: 404 })
 scenario('writing back changes no number', async (a, path) => {
   const texts = { id: '1234567890123456789', version: '1.10', hash: '12e345', list: '[1.0,18446744073709551615]' }
   await a.putDocument(path, texts)
-  await a.updateDocument(path, old => a.getDocument(path).then(() => ({ ...old, more: 1 })), { values: 'json' })
+  await a.updateDocument(path, old => a.getDocument(path).then(() => ({ ...old, more: 1 })))
   deepEqual((await a.getDocument(path)).value, { ...texts, more: '1' })
 })
 
 scenario('a copy of a configuration keeps its numbers', async (a, path) => {
   const texts = { id: '1234567890123456789', version: '1.10' }
   await a.putDocument(path, texts)
-  await a.putDocument(path, JSON.parse(JSON.stringify(await a.config(path, { values: 'json' }).loaded())))
+  await a.putDocument(path, JSON.parse(JSON.stringify(await a.config(path).loaded())))
   deepEqual((await a.getDocument(path)).value, texts)
   await rejects(a.config(`${path}/none`).loaded(1), { code: 'unavailable' })
 })
@@ -70,7 +70,7 @@ scenario('a hand-over among 100 waiters needs few requests', async (a, path) => 
 scenario('updates lose no change', async (a, path) => {
   await Promise.all([1, 2, 3, 4].flatMap(() => [
     a.update(`${path}/a`, old => `${Number(old?.text ?? 0) + 1}`),
-    a.updateDocument(`${path}/b`, async old => ({ n: (old?.n ?? 0) + 1 }), { values: 'json' }),
+    a.updateDocument(`${path}/b`, async old => ({ n: (old?.n ?? 0) + 1 })),
   ]))
   deepEqual((await a.getDocument(path)).value, { a: '4', b: { n: '4' } })
 })

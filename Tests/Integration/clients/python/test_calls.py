@@ -25,13 +25,13 @@ def test_pauses_grow(turn, chance, seconds):
 def test_numbers_survive(client, path, text):
     assert dumps(copy.deepcopy(loads(text))) == text
     client.set(f"{path}/n", text)
-    client.update_document(path, lambda old: old | {"new": 1}, values="json")
+    client.update_document(path, lambda old: old | {"new": 1})
     assert client.get_document(path).value == {"n": text, "new": "1"}
 
 
 def test_a_number_survives_a_float_field(client, path):
     client.set(f"{path}/n", "1.10")
-    client.update_document(path, lambda old: {"n": float(old["n"])}, values="json")
+    client.update_document(path, lambda old: {"n": float(old["n"])})
     assert client.get_document(path).value == {"n": "1.10"}
 
 

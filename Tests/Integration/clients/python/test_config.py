@@ -52,7 +52,7 @@ def test_which_stale_state_wins(zxid, ensemble, winner):
 
 @pytest.mark.parametrize(
     "change",
-    [{"path": "/b"}, {"values": "json"}, {"endpoints": "b"}, {"zxid": 1}, {"document": []}],
+    [{"path": "/b"}, {"endpoints": "b"}, {"zxid": 1}, {"document": []}],
 )
 def test_a_cache_must_match(tmp_path, change):
     cache = Cache(tmp_path / "cache", ["a"], "/a", "text")
