@@ -399,11 +399,11 @@ paths:
       summary: One exact state of a subtree, as one JSON object.
       description: |
         The `ETag` is the same on all nodes, and changes with any name or value. With a wait and
-        `If-None-Match`, the request waits until then. Ephemerals are included, also the entries
-        of locks and elections. The system's znodes are not.
+        `If-None-Match`, the request waits until then. Ephemerals are included. The entries
+        of locks and elections, and the system's znodes, are not.
 
         With one tag in `If-None-Match`, and `application/merge-patch+json` in `Accept`, the response may
-        be a merge patch (RFC 7396) from the document with that tag, in the same mode of `values`. Check
+        be a merge patch (RFC 7396) from the document with that tag, in the same view. Check
         its `Content-Type`. You get the whole document if the node no longer has your state, if you may
         not read that state, if a member has become `null`, or if a patch would save little.
 
@@ -413,9 +413,8 @@ paths:
         - name: values
           in: query
           description: >-
-            With `json`, a value that is exactly a JSON number, boolean or array appears as such.
-            `exact` also brings back the strings, nulls and empty objects of an exact write.
-          schema: {enum: [text, json, exact], default: text}
+            With `text`, all values are strings. Each view has its own `ETag`, and a write accepts both.
+          schema: {enum: [text, exact], default: exact}
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
@@ -458,8 +457,7 @@ paths:
       summary: Replace a subtree, in one transaction.
       description: |
         Only what differs is written. Missing parents are created, and new znodes get their parent's
-        ACL. A member that is `null` counts as absent, unless `values=exact`. If a znode would be deleted, the request
-        needs `If-Match`, or gets 428.
+        ACL. If a znode would be deleted, the request needs `If-Match`, or gets 428.
 
         Ephemerals and their ancestors stay, and changing an ephemeral is 409. The client must be
         allowed to read the subtree. A ZooKeeper leader cannot guard a subtree, which gives 501.
@@ -480,9 +478,10 @@ paths:
         - name: values
           in: query
           description: >-
-            With `exact`, an exact read gives back every value with its JSON type, also `null`.
-            The other two have no effect, so that one URL can read and write.
-          schema: {enum: [text, json, exact]}
+            Values always keep their types. Stating `exact` allows two writes that are otherwise refused
+            as likely accidents: an object whose only member is `"."`, and a `PUT` with the document's
+            `ETag` that only rounds a number or respells it, such as `1.10` to `1.1`.
+          schema: {enum: [exact]}
         - name: If-Match
           in: header
           description: >-
@@ -551,13 +550,12 @@ paths:
         - name: values
           in: query
           description: >-
-            With `exact`, an exact read gives back every value with its JSON type.
-            The other two have no effect, so that one URL can read and write.
-          schema: {enum: [text, json, exact]}
+            As for `PUT`.
+          schema: {enum: [exact]}
         - name: prune
           in: query
           description: >-
-            With `false`, an exact patch deletes nothing: `null` is stored, and a plain value in the place
+            With `false`, a patch deletes nothing: `null` is stored, and a plain value in the place
             of a folder gets 409 `not-empty`.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: If-Match
@@ -4393,7 +4391,7 @@ components:
           description: In a dry run, the path with the real names of escaped keys, such as `/app/"a/b"`.
           type: string
         types:
-          description: In a dry run, the old and the new type of a key in an exact read, if they differ.
+          description: In a dry run, the old and the new type of a key, if they differ.
           type: array
           items: {type: string}
         notes:
@@ -4586,7 +4584,7 @@ components:
           description: In a dry run, the path with the real names of escaped keys, such as `/app/"a/b"`.
           type: string
         types:
-          description: In a dry run, the old and the new type of a key in an exact read, if they differ.
+          description: In a dry run, the old and the new type of a key, if they differ.
           type: array
           items: {type: string}
         onlyNote:
@@ -4662,7 +4660,7 @@ components:
           allOf: [{$ref: '#/components/schemas/ACL'}]
         type:
           description: >-
-            Only in the first line, for a single key whose text does not tell its exact type. With
+            Only in the first line, for a single key whose text does not tell its type. With
             `plain`, the text decides. If missing, an import keeps the type that is noted.
           enum: [string, 'null', object, plain]
         key:
