@@ -14,6 +14,9 @@ final class Freshness: Sendable {
     private let stateAge = StateAge()
     private let readsAfterWaiting = InlineWorkBudget()
     private let wasCutOff: Atomic<Bool> = Atomic(false)
+    /// The reads whose confirmation takes long, because of an election or because this node is behind.
+    private let slowReads: Mutex<(lastID: Int, waiting: [Int: SendableReadCompletion])> = Mutex(
+        (0, [:]))
 
     init(_ node: any NodeInterface) { self.node = node }
 
@@ -101,28 +104,36 @@ final class Freshness: Sendable {
         }
     }
 
-    /// Like `confirmState`, but gives up as soon as this node is cut off.
+    /// Like `confirmState`, but gives up when this node is cut off.
     func confirmRead(within timeout: Duration, _ complete: @escaping SendableReadCompletion) {
-        let (start, patience) = (Uptime.now, node.patienceForLeader)
-        node.linearize(timeout: max(.zero, min(timeout, patience))) { [self] outcome in
-            if outcome == .ready {
-                stateAge.confirm(start)
+        // Nearly all reads end with this first attempt, and so need no entry in `slowReads`.
+        let first = max(.zero, min(timeout, node.patienceForLeader, .seconds(2)))
+        let start = Uptime.now
+        node.linearize(timeout: first) { [self] outcome in
+            if outcome == .ready { stateAge.confirm(start) }
+            guard outcome != .ready, first < timeout, !node.isCutOff else {
                 return complete(outcome)
             }
-            // An election may have begun during the wait, and gets its full time. An early failure
-            // means that the node is stopping.
-            let waited = Uptime.now - start
-            guard patience < timeout, waited >= patience / 2, node.patienceForLeader > .zero else {
-                return complete(outcome)
+            let id = slowReads.withLock { reads in
+                reads.lastID += 1
+                reads.waiting[reads.lastID] = complete
+                return reads.lastID
             }
-            confirmRead(within: timeout - waited, complete)
+            confirmState(within: timeout - first) { [self] outcome in
+                slowReads.withLock { $0.waiting.removeValue(forKey: id) }?(outcome)
+            }
         }
     }
 
-    /// Called periodically. When this node is cut off, all waits learn it.
+    /// Called periodically. When this node is cut off, all that waits learns it.
     func endWaitsIfCutOff() {
         let isCutOff = node.isCutOff
-        if !wasCutOff.exchange(isCutOff, ordering: .relaxed), isCutOff { node.waits.recheck(nil) }
+        let isNew = !wasCutOff.exchange(isCutOff, ordering: .relaxed)
+        guard isCutOff else { return }
+        if isNew { node.waits.recheck(nil) }
+        let reads = slowReads.withLock { exchange(&$0.waiting, with: [:]) }
+        if reads.isEmpty { return }
+        node.waits.perform { for complete in reads.values { complete(.unavailable) } }
     }
 
     /// Refuses a minimum zxid that this node can never reach.
