@@ -161,7 +161,7 @@ package final class Core {
         isBatchOpen = false
         guard let replica else { return }
         // Before any other member hears of this batch.
-        if statusBuilder.hasStoppedBeingOnlyVoter(replica) { publishStatus() }
+        if statusBuilder.hasStoppedBeingOnlyVoter(replica, participation) { publishStatus() }
         flush()
         let now = now
         if statusBuilder.isDue(now) || statusBuilder.extraBytes != replica.extraBytes {

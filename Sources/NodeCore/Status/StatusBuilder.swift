@@ -26,15 +26,16 @@ struct StatusBuilder {
     func isDue(_ now: Milliseconds) -> Bool { now >= nextPublication }
 
     /// Whether the last status says that this node is the only voter, and that is no longer true.
-    func hasStoppedBeingOnlyVoter(_ replica: Replica) -> Bool {
-        wasOnlyVoter && !isOnlyVoter(replica)
+    func hasStoppedBeingOnlyVoter(_ replica: Replica, _ participation: Participation) -> Bool {
+        wasOnlyVoter && !isOnlyVoter(replica, participation)
     }
 
     /// An observer could hear of a commit before this node's readers do, so a leader that has
     /// learners confirms its reads. That also covers the time before a promotion is logged.
-    private func isOnlyVoter(_ replica: Replica) -> Bool {
+    private func isOnlyVoter(_ replica: Replica, _ participation: Participation) -> Bool {
         hasServed && replica.status.hold == nil && replica.peer.isOnlyVoter
-            && (!replica.status.isSynchronized || replica.peer.learners.isEmpty)
+            && (!participation.isActive || !replica.status.isSynchronized
+                || replica.peer.learners.isEmpty)
     }
 
     mutating func heard(server: PeerID, at time: Milliseconds) { heardFromServers[server] = time }
@@ -69,7 +70,7 @@ struct StatusBuilder {
         } else {
             leaderlessSince = leaderlessSince ?? now
         }
-        wasOnlyVoter = isOnlyVoter(replica)
+        wasOnlyVoter = isOnlyVoter(replica, participation)
         return NodeStatus(
             id: peer.state.id, protocolStatus: protocolStatus,
             membership: peer.state.memberships?.committed ?? settings.membership,
