@@ -92,9 +92,9 @@ package struct EntityTag: Hashable, Sendable {
         return Zxid(parsing: String(decoding: parts[0], as: UTF8.self))
     }
 
-    /// The last transaction that this tag shows; nil if the tag does not tell, like a document's.
+    /// The last transaction that this tag shows; nil if the tag does not tell, like that of a document or
+    /// of a missing znode.
     package var newestZxid: Zxid? {
-        if self == .missing { return .zero }
         let isOfChildren =
             opaque.first == UInt8(ascii: "c") && opaque.dropFirst(17).first == UInt8(ascii: ".")
         let plain = EntityTag(opaque: isOfChildren ? Array(opaque.dropFirst()) : opaque)

@@ -72,13 +72,16 @@ def test_a_member_that_is_cut_off_refuses_every_route_of_the_tree(make_networked
             # /app has no quota.
             expected = 404 if "quotas" in operation.address else 200
             assert read(operation, "consistency=local").status == expected, operation
+            # Only a quorum can say that an entry holds its lock.
+            expected = 503 if "{token}" in operation.address else expected
             assert read(operation, "maxStale=1h").status == expected, operation
             read(operation, "maxStale=1s").problem(503, "too-stale")
     for target in ("/livez", "/metrics", "/v1/cluster", "/v1/cluster/members", "/v1/recovery"):
         alone.http.get(target, **ADMIN).expect(200)
 
     poll = znode("/app/flag", raw=True, consistency="local", wait="1s")
-    assert alone.http.get(poll, If_None_Match='"0"').text == "old"
+    assert alone.http.get(poll).text == "old"
+    alone.http.get(poll, If_None_Match='"0"').problem(503, "electing")
     alone.http.get(poll, If_None_Match=old_tag).expect(304)
     alone.http.get(poll, If_None_Match=new_tag).problem(503, "electing")
     newer = leader.http.get(document("/app")).expect(200).etag
