@@ -23,8 +23,12 @@ struct HistoryCommand: ClientCommand {
     @Flag(help: "Also show the old and new values.") var diff: Bool = false
     @Flag(help: "With --diff: also show the values that an ACL hides from some clients.")
     var showProtected: Bool = false
+    @Flag(help: "Accept a history that is a moment old. This also works without a quorum.")
+    var local: Bool = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    var canAddLocal: Bool { !local }
 
     func validate() throws {
         if diff, format.json {
@@ -45,6 +49,8 @@ struct HistoryCommand: ClientCommand {
                     [
                         "path": "\(path.path)", "scope": scope.scope.rawValue, "since": since?.text,
                         "limit": "\(min(10_000, limit))", "cursor": cursor,
+                        // A member of 0.8 refuses the parameter.
+                        "consistency": local ? "local" : nil,
                     ])
             ).json()
             isCut = changes.count + page[all: "transactions"].count > limit
