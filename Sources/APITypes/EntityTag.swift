@@ -103,6 +103,9 @@ package struct EntityTag: Hashable, Sendable {
         return max(first, Zxid(parsing: second) ?? first)
     }
 
+    /// Whether this has the form of a document's tag with `values=exact`.
+    package var isOfExactView: Bool { opaque.count == 34 && opaque.last == UInt8(ascii: "e") }
+
     /// Whether this is the tag of a znode's plain bytes.
     fileprivate var isRawForm: Bool { opaque.count == 16 && mzxid != nil }
 

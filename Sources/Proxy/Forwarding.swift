@@ -73,9 +73,16 @@ struct Forwarding: Sendable {
             request = request.with(parameter: "consistency", "linearizable")
         }
         // A node of 0.8 would read and write text. But only without the parameter does a newer node refuse
-        // the form in which `aviary apply` of 0.8 sends its values.
+        // the form in which `aviary apply` of 0.8 sends its values, and numbers that a client has rounded.
+        // A node of 0.8 accepts no tag of the exact view.
+        var isFromExactView = false
+        if head.method == .put,
+            case .tags(let tags) = try EntityTagCondition.parse(head.headers.values("If-Match"))
+        {
+            isFromExactView = tags.allSatisfy(\.isOfExactView)
+        }
         if route.address == "/v1/documents/{path}", head.method != .options,
-            !query.contains("values"),
+            !query.contains("values"), !isFromExactView,
             body.firstRange(of: #":{".":"#.utf8) == nil
         {
             request = request.with(parameter: "values", "exact")

@@ -56,6 +56,12 @@ package struct DocumentChange: Sendable {
     /// Whether `If-Match` names a state of the document.
     var comparesState: Bool { ifMatch != nil && ifMatch != .any && approvedPlans == nil }
 
+    /// Whether `If-Match` shows that the client has read the document with `values=text`.
+    var wasReadAsText: Bool {
+        guard comparesState, case .tags(let tags) = ifMatch else { return false }
+        return tags.allSatisfy { $0.documentView == .text }
+    }
+
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
         try checkCondition(basis)
         let planner = try DocumentPlanner(self, basis)

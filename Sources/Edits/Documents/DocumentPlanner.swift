@@ -106,6 +106,23 @@ struct DocumentPlanner {
         }
     }
 
+    /// Refuses a value of the text view that comes back unchanged, and would become a string.
+    private func refuseLossOfType(
+        _ wanted: Document, at path: ZnodePath, noted: DocumentNote.LeafType?, _ stat: Stat
+    ) throws(Problem) {
+        guard !change.statesExact, change.wasReadAsText, !wanted.isObject, wanted.kind == .string,
+            let text = tree.leafText(at: path), wanted.value == text,
+            DocumentNote.Entry(type: noted).typeName(of: text, isEmptied: stat.isOfEmptiedFolder)
+                != "string"
+        else { return }
+        throw Problem(
+            .badRequest,
+            """
+            This document was read as text, so writing it back would turn this value into a string. \
+            Read and write it with values=exact.
+            """, path: path)
+    }
+
     private func checkSize(_ path: ZnodePath, data: [UInt8], acl: [ACL]?) throws(Problem) {
         do {
             try ZnodeSize.check(path, data: data, acl: acl, extra: edit.basis.configuredExtraBytes)
@@ -148,6 +165,7 @@ struct DocumentPlanner {
         var plan = try NotePlan(
             wanted: wanted, at: path, old: old, hasValue: hasValue, change: change, tree: tree)
         try refuseAccidents(wanted, plan, at: path, replacing: present)
+        try refuseLossOfType(wanted, at: path, noted: noted, stat)
         var condition = Condition.mzxid([stat.mzxid])
         var childCount = hasKeys ? Int(stat.numChildren) : 0
         if !keepsRest {

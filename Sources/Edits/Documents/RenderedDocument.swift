@@ -62,9 +62,7 @@ package final class RenderedDocument: Sendable {
 
 extension EntityTag {
     /// The view in which a document may have this tag.
-    var documentView: Document.Values {
-        opaque.count == 34 && opaque.last == UInt8(ascii: "e") ? .exact : .text
-    }
+    var documentView: Document.Values { isOfExactView ? .exact : .text }
 }
 
 /// Writes znodes as JSON. A survey has limited the depth of the recursion.
