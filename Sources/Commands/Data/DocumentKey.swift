@@ -20,8 +20,12 @@ struct DocumentKey {
     /// Nil for a new key.
     var present: [UInt8]?
     var stat: JSONValue?
+    var isFolder: Bool = false
 
     func write(of text: [UInt8], mayRetype: Bool) -> Write {
+        if isFolder {
+            return mayRetype || text.isEmpty || present != [] ? .plain(text) : .refused("folder")
+        }
         let type = present.map {
             entry.typeName(of: $0, isEmptied: stat?.isOfEmptiedFolder == true)
         }
@@ -61,8 +65,10 @@ extension DocumentKey {
         // No note can come between two texts that spell the same type.
         let plain = DocumentNote.Entry()
         let type = own.znodeValue.map { plain.typeName(of: $0) }
-        if Document(spelledBy: text) == Document(asLiteral: text),
-            type == nil || type == plain.typeName(of: text) && !mayRetype
+        let hasChildren = own["stat"]?["numChildren"]?.integer ?? 0 > 0
+        // A note can still say that a deleted key was a string.
+        if !hasChildren, Document(spelledBy: text) == Document(asLiteral: text),
+            type ?? "string" == plain.typeName(of: text), type == nil || !mayRetype
         {
             return nil
         }
@@ -76,13 +82,24 @@ extension DocumentKey {
         let notes = znodes.dropFirst().map { $0.znodeValue.flatMap(DocumentNote.init) }
         stat = znodes[0]["stat"]
         guard notes.contains(where: { $0?.isMarked == true }),
-            stat.map({ $0["numChildren"] == .integer(0) && $0[cell: "mode"] != "ephemeral" })
-                ?? (znodes[0][cell: "code"] == "no-node")
+            stat.map({ $0[cell: "mode"] != "ephemeral" }) ?? (znodes[0][cell: "code"] == "no-node")
         else { return nil }
+        if hasChildren { isFolder = try await Self.hasKeys(path, client) }
         name = Array(path.name)
         entry = notes[0]?[name] ?? entry
         name = notes[0]?.key(of: name).map { Array($0.utf8) } ?? name
         present = stat.map { _ in znodes[0].znodeValue ?? [] }
+    }
+
+    /// The entries of a lock are no keys.
+    private static func hasKeys(_ path: ZnodePath, _ client: EnsembleClient)
+        async throws(AviaryError) -> Bool
+    {
+        let page = Request(
+            .GET, "/v1/children", path, ["limit": "100", "consistency": "linearizable"])
+        return try await client.send(page).json()[all: "children"].contains {
+            EntryName.isShared(Array(($0.string ?? "").utf8)[...]) == nil
+        }
     }
 
     /// Each result has its own status. Nil if a path is outside the client's subtrees.

@@ -43,6 +43,11 @@ struct SetCommand: WritingCommand {
         switch key.write(of: bytes, mayRetype: retype) {
         case .plain(let text): try await put(text, client)
         case .patch(let value): try await patch(key, to: value, client)
+        case .refused("folder"):
+            throw AviaryError(
+                .conflict,
+                "\(path.path) is a folder of a document. Write a key below it, or add --retype to give it a value of its own"
+            )
         case .refused(let type):
             throw AviaryError(
                 .conflict,

@@ -158,9 +158,9 @@ extension DataTree {
     /// Empty for a missing znode.
     package func value(at path: ZnodePath) -> [UInt8] { (data(of: path) ?? nil) ?? [] }
 
-    /// Nil for a folder, and for a missing znode.
+    /// Nil for a folder, and for a missing znode. The entries of a lock make no folder.
     func leafText(at path: ZnodePath) -> [UInt8]? {
-        stat(of: path)?.numChildren == 0 ? value(at: path) : nil
+        find(path).map(hasKeys) == false ? value(at: path) : nil
     }
 
     /// Whether a znode exists, and is no ephemeral.

@@ -173,7 +173,8 @@ package struct Edit: PlannedChange {
             let path = operation.path ?? .root
             let isFolder =
                 folders.contains(path)
-                || Int(tree.stat(of: path)?.numChildren ?? 0) > deleted[path] ?? 0
+                || tree.leafText(at: path) == nil
+                    && Int(tree.stat(of: path)?.numChildren ?? 0) > deleted[path] ?? 0
             notes.describe(
                 path,
                 becoming: operation.newValue.map { isFolder ? .folder : .leaf($0) } ?? .missing,
