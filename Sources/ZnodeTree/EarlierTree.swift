@@ -6,7 +6,8 @@ package import Jute
 /// and the first change that replaces its data has its earlier data. These go directly into the copy,
 /// so a changed znode needs only two bits beside its place in the tree.
 ///
-/// Of the earlier stat, a znode gets `mzxid` and `version`. A znode that had to be created again has
+/// Of the earlier stat, a znode gets `mzxid` and `version`, and its `pzxid` and counter of children as
+/// they were at its first own change. A znode that had to be created again has
 /// the czxid 0.
 package struct EarlierTree {
     package enum Failure: Sendable {
@@ -118,7 +119,9 @@ package struct EarlierTree {
         aclBytes += tree.acls.liveBytes - oldACLBytes
         tree.setACLNumber(of: number, to: acl)
         tree.store[number].stat.mzxid = attributes.stat.mzxid.rawValue
+        tree.store[number].stat.pzxid = attributes.stat.pzxid.rawValue
         tree.store[number].stat.version = attributes.stat.version
+        tree.store[number].stat.cversion = attributes.stat.sequenceCounter
         // An earlier tree has no sessions and no expiry, so the mode needs no entry in their tables.
         tree.store[number].stat.ephemeralOwner = attributes.mode.owner
     }

@@ -28,3 +28,10 @@ extension DataTree {
         return store[parent.number].stat.cversion < number
     }
 }
+
+extension Stat {
+    /// The number that the next sequential child gets. `cversion` counts creations and deletions.
+    package var sequenceCounter: Int32 {
+        Int32(clamping: (Int64(UInt32(bitPattern: cversion)) + Int64(numChildren)) / 2)
+    }
+}

@@ -144,9 +144,21 @@ package struct TreeDifference: Sendable {
             }
             _ = leaveUnchanged(entry, .ancestor)
         }
-        if !hasSameData { writes.append(entry) }
+        if !hasSameData
+            || rules.prunes && becomesEmptyText(current, target) && !holders.contains(current)
+        {
+            writes.append(entry)
+        }
         if !hasSameACL { acl.append(entry) }
         return entry
+    }
+
+    /// A folder that loses its children reads as `{}`, unless it is written too. An export has no
+    /// stat, so it cannot tell the two apart.
+    private func becomesEmptyText(_ current: ZnodeID, _ target: ZnodeID) -> Bool {
+        let then = targetTree.stat(of: target)
+        return then.dataLength == 0 && then.mzxid != .zero && !then.isOfEmptiedFolder
+            && currentTree.stat(of: current).isOfEmptiedFolder
     }
 
     private mutating func leaveUnchanged(_ entry: Entry, _ reason: Reason) -> Entry {
@@ -304,5 +316,13 @@ extension ZnodeMode {
         case .container: .container
         case .ttl(let milliseconds): .ttl(milliseconds: milliseconds, sequential: false)
         }
+    }
+}
+
+extension Stat {
+    /// Whether a znode without keys reads as `{}`: it has no value, and has had children since its value
+    /// was written. So a later write of an empty text wins.
+    package var isOfEmptiedFolder: Bool {
+        dataLength == 0 && (pzxid > mzxid || numChildren > 0 || version == 0 && cversion > 0)
     }
 }

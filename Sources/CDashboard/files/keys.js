@@ -37,7 +37,7 @@ export async function typesBetween(path, sides, signal) {
     const folder = await request('znodes' + escapePath(parentPath(path)), { signal, patience: 60_000, query: { at } })
       .catch(error => error.status < 500 ? null : Promise.reject(error))
     const entry = noteIn(folder?.json)?.get(nameOf(path))
-    return !text && !entry?.type && stat.pzxid > stat.mzxid ? 'object' : typeOf(text, entry)
+    return !text && !entry?.type && (stat.pzxid > stat.mzxid || !stat.version && stat.cversion) ? 'object' : typeOf(text, entry)
   }))
   return types[0] === types[1] ? {} : { types }
 }

@@ -25,12 +25,6 @@ extension DataTree {
     }
 }
 
-extension Stat {
-    /// Whether a znode without keys reads as `{}`: it has no value, and has had children since its value
-    /// was written. So a later write of an empty text wins.
-    var isOfEmptiedFolder: Bool { dataLength == 0 && (pzxid > mzxid || numChildren > 0) }
-}
-
 /// The size and the ACLs of a subtree, as far as it is within limits.
 package struct SubtreeSurvey: Sendable {
     package struct Limits: Sendable {

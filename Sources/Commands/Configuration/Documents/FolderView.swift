@@ -31,5 +31,8 @@ struct FolderView {
 
 extension JSONValue {
     /// Whether the znode of this stat has lost a child since its value was written.
-    var isOfEmptiedFolder: Bool { self[cell: "pzxid"] > self[cell: "mzxid"] }
+    var isOfEmptiedFolder: Bool {
+        self[cell: "pzxid"] > self[cell: "mzxid"]
+            || self["version"] == .integer(0) && self["cversion"] != .integer(0)
+    }
 }
