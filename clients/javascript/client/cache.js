@@ -1,4 +1,4 @@
-import { parse } from './json.js'
+import { LongNumber, parse, stringify } from './json.js'
 
 /** @typedef {{ document: any, zxid: string, ensemble: string | null, text?: string }} State Only a node's has the text. */
 
@@ -39,12 +39,12 @@ export class Cache {
     try {
       const text = this.content()
       if (!text) return null
-      const { ensemble, endpoints, path, values, zxid, document } = parse(text).value
+      const { value: { ensemble, endpoints, path, values, zxid, document }, spellings } = parse(text)
       if (!/^[0-9a-f]{16}$/.test(zxid) || !document || typeof document !== 'object') throw new Error('it is damaged')
       if (path !== this.source.path) throw new Error('it is for another path')
       if (!this.source.endpoints.split(',').some(node => `${endpoints}`.split(',').includes(node))) throw new Error('it comes from other nodes')
       const isSameView = (values === 'text') === (this.source.values === 'text')
-      return { ensemble, zxid, document: isSameView ? document : converted(document, this.source.values) }
+      return { ensemble, zxid, document: isSameView ? document : converted(document, this.source.values, spellings, '"document"') }
     } catch (error) {
       this.warn('used', error)
       return null
@@ -94,15 +94,18 @@ export class Cache {
  * An object of the other view. Its texts get the types that they spell.
  * @param {object} folder
  * @param {string} view
+ * @param {import('./json.js').Spellings} spellings
+ * @param {string} place
  * @returns {object}
  */
-function converted(folder, view) {
+function converted(folder, view, spellings, place) {
   return Object.fromEntries(Object.entries(folder).map(([name, value]) => {
-    const isObject = typeof value === 'object' && !Array.isArray(value)
-    if (isObject) return [name, Object.keys(value ?? {}).length ? converted(value, view) : '']
-    if (view === 'text') return [name, typeof value === 'string' ? value : JSON.stringify(value)]
+    const own = place + JSON.stringify(name)
+    const isObject = typeof value === 'object' && !Array.isArray(value) && !(value instanceof LongNumber)
+    if (isObject) return [name, Object.keys(value ?? {}).length ? converted(value, view, spellings, own) : '']
+    if (view === 'text') return [name, typeof value === 'string' ? value : spellings.get(own) ?? stringify(value)]
     try {
-      return [name, /^(true|false|-?\d\S*|\[.*\])$/s.test(value) ? JSON.parse(value) : value]
+      return [name, /^(true|false|-?\d\S*|\[.*\])$/s.test(value) ? parse(value).value : value]
     } catch {
       return [name, value]
     }
