@@ -55,6 +55,8 @@ package struct TextDecoder {
         if content.starts(with: mark) { return Array(content.dropFirst(mark.count)) }
         guard isUTF16(content), content.count.isMultiple(of: 2) else { return content }
         let high = content[0] == 0xFE ? 0 : 1
+        // A line break of one byte shows that a line in UTF-8 was appended, as by `echo >>`.
+        if content.last == 0x0A, high == 1 || content[content.count - 2] != 0 { return content }
         let units = stride(from: 2, to: content.count, by: 2).lazy.map {
             UInt16(content[$0 + high]) << 8 | UInt16(content[$0 + 1 - high])
         }

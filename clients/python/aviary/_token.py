@@ -23,6 +23,8 @@ class Token:
         source = given if isinstance(given, str) else ""
         self._file = Path(source[1:]).absolute() if source.startswith("@") else None
         self._text = _read(self._file) if self._file else _checked(source)
+        if self._file and not self._text:
+            raise AviaryError("unauthenticated", f"The token file {self._file} is empty.")
         self.can_change = bool(self._function or (self._file and self._file.is_file()))
         self._reported: dict[str, str] = {}
         self._expiry = math.inf

@@ -37,7 +37,8 @@ struct Source {
 
     private func read(like known: Document) throws(AviaryError) -> ParsedSource {
         // An empty source usually comes from a step that has failed, and --prune would delete everything.
-        let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
+        let empty = AviaryError(
+            .usage, "\(source) is empty; an empty document is a JSON file with {}")
         if document != nil, ![.yaml, .properties].contains(stated), layer == .only {
             throw AviaryError(.usage, "--document is only for YAML and .properties")
         }
