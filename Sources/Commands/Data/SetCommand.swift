@@ -51,7 +51,7 @@ struct SetCommand: WritingCommand {
         case .refused(let type):
             throw AviaryError(
                 .conflict,
-                "\(path.path) is a \(type), and this value is none\(type == "boolean" ? " (write true or false)" : ""). Add --retype to change the key's type"
+                "\(path.path) is a \(type), and the new value is not a \(type)\(type == "boolean" ? " (write true or false)" : ""). Add --retype to change the key's type"
             )
         }
     }

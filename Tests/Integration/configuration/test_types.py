@@ -57,7 +57,47 @@ def test_apply_changes_a_type_only_on_request(cli, http, top, source):
 
 
 def test_empty_values_and_texts_need_no_request(cli, http, top):
-    cli.run("apply", top, *save(cli, a_yaml="beta:\ndb: {pool: ''}"), "-y")
+    cli.run("apply", top, *save(cli, a_yaml="beta:\ndb: {pool: null}"), "-y")
     cli.run("apply", top, *save(cli, a_env="BETA=true\nDB_PASSWORD=123"), "-y")
     found = http.get(document(top)).json
-    assert found == {"beta": True, "db": {"password": "123", "pin": "12", "pool": ""}}
+    assert found == {"beta": True, "db": {"password": "123", "pin": "12", "pool": None}}
+
+
+def test_a_blank_does_not_make_a_string(cli, http, top, tmp_path):
+    blank = tmp_path / "blank.env"
+    blank.write_text("BETA=\n")
+    assert "--retype" in cli.run("apply", top, str(blank), "-y", status=65).stderr
+    assert http.get(document(top)).json == CONTENT
+
+
+def test_a_lock_does_not_switch_off_the_check(cli, http, top):
+    locked = ["lock", f"{top}/beta", "--", cli.binary]
+    cli.run(*locked, "set", f"{top}/beta", "False", status=65)
+    cli.run(*locked, "set", f"{top}/beta", "true")
+    assert http.get(document(top)).json["beta"] is True
+
+
+def test_a_new_key_does_not_get_the_type_of_a_deleted_one(cli, http, top):
+    cli.run("rm", f"{top}/db/pin")
+    cli.run("set", f"{top}/db/pin", "false")
+    assert http.get(document(top)).json["db"]["pin"] is False
+
+
+def test_set_gives_a_folder_no_value_by_accident(cli, http, top):
+    http.patch(document(top), {"web": {"host": "x"}}).expect(200)
+    assert "folder" in cli.run("set", f"{top}/web", "other", status=65).stderr
+    assert http.get(document(top)).json["web"] == {"host": "x"}
+
+
+def test_a_text_view_is_not_written_back(http, top):
+    text = http.get(document(top) + "?values=text")
+    refusal = http.put(document(top), text.json, If_Match=text.etag)
+    assert "values=exact" in refusal.expect(400).json["detail"]
+    assert http.get(document(top)).json == CONTENT
+
+
+def test_a_folder_is_rolled_back_to_an_empty_text(cli, http, top):
+    before = http.patch(document(top), {"k": ""}).expect(200).zxid
+    http.patch(document(top), {"k": {"b": 1}}).expect(200)
+    cli.run("rollback", top, "--to", before, "-y")
+    assert http.get(document(top)).json["k"] == ""

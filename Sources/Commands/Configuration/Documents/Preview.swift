@@ -18,15 +18,20 @@ struct Preview {
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
     /// The keys whose types change, each with both types. An empty value, `{}` and `null` may become
-    /// anything, and the reverse.
+    /// anything, and anything may become `{}` or `null`. A blank for a number often comes from a variable
+    /// that is not set.
     var retypedKeys: [String] {
         let rows = answer[all: "results"]
         let folders = Set(rows.map { ZnodePath($0["path"]?.string ?? "/").parent })
         return rows.filter { row in
             let isFolder = folders.contains(ZnodePath(row["path"]?.string ?? "/"))
             let sides = zip(row[all: "types"], [row["old"], row["new"]])
+            let isBlanked =
+                row[all: "types"].last == .text("string") && row["old"] != .text("")
+                && row[all: "types"].first != .text("object")
             return row["types"] != nil
-                && sides.allSatisfy { $1 != .text("") || isFolder && $0 == .text("object") }
+                && (isBlanked
+                    || sides.allSatisfy { $1 != .text("") || isFolder && $0 == .text("object") })
         }.map { $0.previewLabel + $0.typeChange }
     }
 
@@ -71,9 +76,11 @@ struct Preview {
         for change in results {
             let path = change.previewLabel
             let entry = notes[change[cell: "path"]]
+            // An entry that an earlier value has left in the note is not among the changes.
+            let emptyType = change["new"] == .text("") ? change[all: "types"].last : nil
             let (old, new) = (
                 Self.value(change["old"], entry?["old"]),
-                Self.value(change["new"], entry?["new"])
+                Self.value(change["new"], entry?["new"] ?? emptyType)
             )
             // The output often ends in the log of a deployment.
             let isHidden =
