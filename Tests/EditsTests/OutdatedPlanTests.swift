@@ -79,6 +79,30 @@ import ZnodeTree
         #expect(outcome == .ordered)
     }
 
+    @Test(arguments: [true, false], [true, false])
+    func `two imports do not mix`(prunes: Bool, wasOvertaken: Bool) {
+        let targets = [#"{"a":1,"b":0}"#, #"{"a":0,"b":1}"#].map { Race([.document($0)]).tree }
+        let imports = targets.map {
+            Writer.restore("/app", to: $0, .init(prunes: prunes), wasOvertaken: wasOvertaken)
+        }
+        var race = Race([.document(#"{"a":0,"b":0}"#)])
+        let outcome = race.overtake(imports[0], by: [imports[1]])
+        #expect(outcome == .collided)
+    }
+
+    @Test(arguments: [
+        Writer.heartbeat("/app/f/old"), .heartbeat("/app/f/new"), .set("/app/jobs/n", "2"),
+        .set("/app/jobs/new", "1"),
+    ])
+    func `an unrelated writer does not defeat a rollback`(rival: Writer) {
+        var race = Race([.document(#"{"f":{"a":0},"jobs":{"n":1}}"#), .heartbeat("/app/f/old")])
+        let start = race.tree
+        race.run(.set("/app/f/a", "1"))
+        let rollback = Writer.restore("/app", to: start, .init(except: ["/app/jobs"]))
+        let outcome = race.overtake(rollback, by: [rival])
+        #expect(outcome == .ordered)
+    }
+
     @Test(arguments: 1...2 as ClosedRange<UInt64>)
     func `random writers have the effect of their order`(seed: UInt64) {
         check(pairs: 300, seed: seed)
@@ -120,7 +144,9 @@ private struct RandomWriters {
             return .restore(pick(["/app", key()]), to: done.tree, rules)
         case (12, let done?):
             let rules = TreeDifference.Rules(replaces: pick([true, false]), prunes: false)
-            return .restore(pick(["/app", "/app", key()]), to: done.tree, rules)
+            return .restore(
+                pick(["/app", "/app", key()]), to: done.tree, rules,
+                wasOvertaken: pick([true, false]))
         case (13, let done?):
             return .restore("/app", to: done.tree, .init(except: [existingKey(in: race)]))
         case (14, let done?):

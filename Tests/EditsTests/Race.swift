@@ -13,11 +13,9 @@ import ZnodeTree
 /// A request that can be planned against any state.
 struct Writer: CustomTestStringConvertible, Sendable {
     let testDescription: String
-    /// Whether it depends only on the znodes that it writes, and not on all that it has compared.
-    var guardsOnlyWrites = false
     /// The subtrees that it must leave alone.
     var except: [ZnodePath] = []
-    let plan: @Sendable (PlanningContext) throws -> Write?
+    let plan: @Sendable (PlanningContext) throws -> PlannedWrite?
 
     static func document(
         _ json: String, at path: ZnodePath = "/app",
@@ -29,7 +27,7 @@ struct Writer: CustomTestStringConvertible, Sendable {
                 path: path, document: Document(json: Array(json.utf8)),
                 merges: merges, ifMatch: merges || basis.tree.find(path) == nil ? nil : .any,
                 mayDelete: mayDelete
-            ).plan(basis).write
+            ).plan(basis).write(at: 0)
         }
     }
 
@@ -37,7 +35,7 @@ struct Writer: CustomTestStringConvertible, Sendable {
     static func overtakenDocument(_ json: String, at path: ZnodePath)
         -> Writer
     {
-        Writer(testDescription: "overtaken PUT \(path) \(json)", guardsOnlyWrites: true) {
+        Writer(testDescription: "overtaken PUT \(path) \(json)") {
             basis in
             var change = DocumentChange(
                 path: path,
@@ -47,8 +45,8 @@ struct Writer: CustomTestStringConvertible, Sendable {
             change.isDryRun = false
             change.ifMatch = .tags([preview.planTag])
             var second = basis
-            second.progress.addCollision(of: preview)
-            return try change.plan(second).write
+            second.progress.addCollision()
+            return try change.plan(second).write(at: 0)
         }
     }
 
@@ -64,12 +62,11 @@ struct Writer: CustomTestStringConvertible, Sendable {
         return Writer(
             testDescription:
                 "restore \(path) to \(Race.znodes(in: target)) \(rules) \(wasOvertaken)",
-            guardsOnlyWrites: wasOvertaken || !rules.prunes || !rules.except.isEmpty,
             except: rules.except
         ) { basis in
             var basis = basis
-            if wasOvertaken { basis.progress.addCollision(of: try change.plan(basis)) }
-            return try change.plan(basis).write(at: 0)?.write
+            if wasOvertaken { basis.progress.addCollision() }
+            return try change.plan(basis).write(at: 0)
         }
     }
 
@@ -81,7 +78,7 @@ struct Writer: CustomTestStringConvertible, Sendable {
                 reversal.earlierNotes[folder] =
                     DocumentNote(done.tree.value(at: folder)) ?? DocumentNote()
             }
-            return try reversal.plan(basis).write
+            return try reversal.plan(basis).write(at: 0)
         }
     }
 
@@ -89,13 +86,26 @@ struct Writer: CustomTestStringConvertible, Sendable {
     static func set(_ path: ZnodePath, _ text: String) -> Writer {
         Writer(testDescription: "set \(path) \(text)") { basis in
             basis.tree.find(path).flatMap(basis.tree.note) == nil
-                ? .put(path, data: Array(text.utf8), .none, nil) : nil
+                ? PlannedWrite(write: .put(path, data: Array(text.utf8), .none, nil)) : nil
         }
     }
 
     /// `aviary rm -r`, which leaves the key's entry in the note.
     static func remove(_ path: ZnodePath) -> Writer {
-        Writer(testDescription: "rm \(path)") { _ in .delete(path, .none, recursive: true) }
+        Writer(testDescription: "rm \(path)") { _ in
+            PlannedWrite(write: .delete(path, .none, recursive: true))
+        }
+    }
+
+    /// Creates or writes an ephemeral.
+    static func heartbeat(_ path: ZnodePath) -> Writer {
+        Writer(testDescription: "heartbeat \(path)") { basis in
+            let operation: Operation =
+                basis.tree.find(path) == nil
+                ? .create(CreateOperation(path: path, mode: .ephemeral(sequential: false)))
+                : .setData(path: path, data: [0x78], version: -1)
+            return PlannedWrite([operation])
+        }
     }
 }
 
@@ -111,8 +121,7 @@ struct Race {
         case refused
         /// A guard has failed.
         case collided
-        /// The result is that of the rivals, and then the writer. If the writer guards only its
-        /// writes, a key may also be as if the writer had come first.
+        /// The result is that of the rivals, and then the writer.
         case ordered
         case wrong(String)
     }
@@ -149,13 +158,8 @@ struct Race {
         var inOrder = self
         guard submit(outdated) else { return .collided }
         let isAccepted = inOrder.run(writer)
-        if keeps(writer.except, of: overtaken) {
-            if isAccepted, document == inOrder.document { return .ordered }
-            if writer.guardsOnlyWrites,
-                merges(outdated, with: rivals, from: start, overtaken: overtaken, inOrder: inOrder)
-            {
-                return .ordered
-            }
+        if keeps(writer.except, of: overtaken), isAccepted, document == inOrder.document {
+            return .ordered
         }
         return .wrong(
             """
@@ -188,36 +192,9 @@ struct Race {
         return keys.filter(isExcepted) == before.keys.filter(isExcepted)
     }
 
-    /// Whether each key is as the one side has left it that has changed it, or as one of the two
-    /// orders would leave it. So no write is lost, and no key has the type of another value.
-    private func merges(
-        _ write: Write, with rivals: [Writer], from start: Race, overtaken: Race, inOrder: Race
-    ) -> Bool {
-        var reversed = start
-        guard reversed.submit(write) else { return false }
-        let (ours, ourTree) = (reversed.keys, reversed.tree)
-        for rival in rivals { reversed.run(rival) }
-        let (base, theirs, result) = (start.keys, overtaken.keys, keys)
-        let orders = [inOrder.keys, reversed.keys]
-        let all: [ZnodePath] = [base, ours, theirs, result].flatMap { Array($0.keys) }
-        return all.allSatisfy { (key: ZnodePath) -> Bool in
-            let found: String? = result[key]
-            if ours[key] == base[key], found == theirs[key] { return true }
-            // A key of the rivals has no type while the writer's new child is below it.
-            if ours[key] == base[key], ourTree.leafText(at: key) == nil,
-                tree.leafText(at: key) == nil, let text = overtaken.tree.leafText(at: key),
-                tree.value(at: key) == text
-            {
-                return true
-            }
-            if theirs[key] == base[key], found == ours[key] { return true }
-            return orders.contains { $0[key] == found }
-        }
-    }
-
     private var document: [UInt8]? { RenderedDocument("/app", in: tree, .exact)?.body }
 
-    private func plan(_ writer: Writer) -> Write? {
+    private func plan(_ writer: Writer) -> PlannedWrite? {
         do {
             return try writer.plan(
                 PlanningContext(tree: tree, credentials: Credentials(role: .owner)))
@@ -227,15 +204,17 @@ struct Race {
         }
     }
 
-    private mutating func submit(_ write: Write) -> Bool {
+    private mutating func submit(_ planned: PlannedWrite) -> Bool {
         let compiler = RequestCompiler(
             tree: tree, leaderTakesGuards: true, for: Caller(identities: []).restoring)
-        do { return apply(try compiler.compile(write).operation) } catch { return false }
+        do { return apply(try compiler.compile(planned.write).operation, planned.identities) } catch
+        { return false }
     }
 
-    private mutating func apply(_ operation: Operation) -> Bool {
+    private mutating func apply(_ operation: Operation, _ identities: [Identity] = []) -> Bool {
         let input = RequestPreparer.Input(
-            session: SessionID(rawValue: 1), cxid: 0, identities: [], operation: .success(operation)
+            session: SessionID(rawValue: 1), cxid: 0, identities: identities,
+            operation: .success(operation)
         )
         let zxid = tree.lastApplied.next
         let record = preparer.prepare(input, zxid: zxid, time: 60_000 * zxid.rawValue, tree: tree)

@@ -74,12 +74,11 @@ package struct DocumentChange: Sendable {
                 path: path, zxid: basis.tree.lastApplied)
         }
         try checkLimits(after: edit)
-        // A client that has approved the changes does not mind writes that leave them as they are.
-        let isBesideWriters = approvedPlans != nil && basis.progress.refusedChanges == edit.planTag
-        if isBesideWriters, !merges { edit.guardWrites(within: planner.top) }
+        // The tag of a document covers its ephemerals too.
+        edit.sparesEphemerals = !comparesState
         try edit.finish(
             within: comparesState ? path : planner.top,
-            guardsAll: comparesState || !merges && !isBesideWriters)
+            guardsAll: comparesState || !merges && !basis.progress.prefersSingleGuards)
         if isDryRun {
             edit.tag = readableTag(basis) ?? edit.planTag
         } else if !merges, ifMatch == nil, let first = edit.deletions.first {

@@ -231,7 +231,7 @@ struct DocumentPlanner {
         if data != present || data.isEmpty && changesShape && !path.isRoot {
             try set(znode, at: path, to: data, before: place)
         }
-        if change.merges { edit.require(condition, of: path) }
+        edit.require(condition, of: path)
         // An emptied folder is an object without a note. It gets one if that is possible, because an export
         // has no `pzxid`.
         let staysObject =
@@ -326,7 +326,7 @@ struct DocumentPlanner {
                 // The deletion itself fails if there is a new child.
                 try edit.add(.delete(path: path, version: -1))
             }
-            if change.merges { edit.require(condition, of: path) }
+            edit.require(condition, of: path)
             return true
         }
         return holding.isEmpty ? .missing : .folder

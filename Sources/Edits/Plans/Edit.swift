@@ -15,6 +15,8 @@ package struct Edit: PlannedChange {
     package internal(set) var skipped: [ZnodePath] = []
     /// The `ETag` of the preview.
     package var tag: EntityTag?
+    /// Whether a guard of the whole subtree lets other clients write ephemerals.
+    var sparesEphemerals: Bool = false
     /// The checks that fail if the plan is out of date.
     private var guards: [TransactionStep] = []
     /// The same for the folders of `add(KeyNotes)`, which can be above the subtree.
@@ -73,14 +75,6 @@ package struct Edit: PlannedChange {
         guard basis.fits(write) else { throw tooLarge }
     }
 
-    /// Guards what the operations write at and below `top`, and nothing else.
-    mutating func guardWrites(within top: ZnodePath) {
-        guards = WriteGuards(of: operations, in: tree, top: top).checks
-        for path in operations.compactMap(\.path) {
-            if let stat = tree.stat(of: path) { require(.mzxid([stat.mzxid]), of: path) }
-        }
-    }
-
     private var tooLarge: Problem {
         basis.tooLargeProblem(
             size,
@@ -134,10 +128,8 @@ package struct Edit: PlannedChange {
     }
 
     package func write(at step: Int) -> PlannedWrite? {
-        step == 0 ? PlannedWrite(write: write) : nil
+        step == 0 ? PlannedWrite(write: write, spared: sparesEphemerals ? [] : nil) : nil
     }
-
-    package var changesTag: EntityTag? { planTag }
 
     /// A hash of the changes, and of the versions that they replace. Empty new znodes are left out,
     /// because writers of different keys create the same folders. For the same reason, a note counts key by key.

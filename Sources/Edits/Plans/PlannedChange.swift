@@ -48,8 +48,6 @@ package protocol PlannedChange: Sendable {
     func write(at step: Int) -> PlannedWrite?
     /// The same write at the moment of sending it, when the tree has become `latest`.
     func write(at step: Int, latest: DataTree) -> PlannedWrite?
-    /// A hash of the changes, if the plan has one; see `ChangeProgress.refusedChanges`.
-    var changesTag: EntityTag? { get }
     /// Whether another plan must follow this one.
     var isPartial: Bool { get }
     /// The folder in which this plan collides with plans for other keys; see `FolderWriteQueue`.
@@ -58,8 +56,6 @@ package protocol PlannedChange: Sendable {
 
 extension PlannedChange {
     package func write(at step: Int, latest: DataTree) -> PlannedWrite? { write(at: step) }
-
-    package var changesTag: EntityTag? { nil }
 
     package var isPartial: Bool { false }
 
@@ -81,6 +77,11 @@ package struct PlannedWrite: PlannedChange {
     package var steps: Int = 1
     package var counts = ChangeCounts()
     package var isPartial: Bool = false
+    /// If not nil, the guard of a subtree is about neither ephemerals nor these subtrees.
+    package var spared: [ZnodePath]?
+
+    /// What the leader must know about this write, besides the client's identities.
+    package var identities: [Identity] { spared.map(Identity.sparing) ?? [] }
 
     /// Gives a change without differences a zxid of its own.
     package static let empty = PlannedWrite([])
@@ -127,16 +128,14 @@ package struct ChangeProgress: Sendable {
     package private(set) var disorderedQueue: ZnodePath?
     /// How many plans in a row were out of date.
     package private(set) var collisions: Int = 0
-    /// The changes of the last plan that was out of date. If the next plan has the same ones, other
-    /// clients are writing znodes that the change leaves alone, such as ephemerals.
-    private(set) var refusedChanges: EntityTag?
 
     package init() {}
 
-    package mutating func addCollision(of plan: some PlannedChange) {
-        collisions += 1
-        refusedChanges = plan.changesTag
-    }
+    package mutating func addCollision() { collisions += 1 }
+
+    /// One guard of a subtree is small, but fails after any write there that is not spared. Guards of
+    /// single znodes can be too many, and fail if a folder gets a new ephemeral. So the two take turns.
+    var prefersSingleGuards: Bool { !collisions.isMultiple(of: 2) }
 
     package var hasBegun: Bool { last != nil }
 

@@ -4,8 +4,8 @@ import Jute
 import Replica
 import ZnodeTree
 
-/// What a transaction must check of its folders if it guards only the znodes that it writes. Other
-/// clients can then go on writing everywhere else, also in the same folders.
+/// What a transaction must check if it guards single znodes. Other clients can then go on writing the
+/// znodes that the change has not compared, also in the same folders.
 ///
 /// - Source: docs/internals/history.md, "Rollbacks and imports".
 struct WriteGuards {
@@ -67,6 +67,36 @@ struct WriteGuards {
         var condition = Condition.none
         condition.pzxid = stat.pzxid
         require(condition, of: folder)
+    }
+
+    /// More guards than these fit into no transaction of the default size.
+    private static let maxCompared: Int = 40_000
+
+    /// The checks of what a change has compared. A key that has the target's value already needs one
+    /// too, or two changes could each apply their half. Nil if they are too many.
+    static func checks(
+        ofComparisonFor change: TreeChange, in tree: DataTree, besides written: Set<ZnodePath>
+    ) -> [TransactionStep]? {
+        var compared: [ZnodeID] = []
+        change.rules.walk(tree, change.target, at: change.path).run { pair, _ in
+            if let znode = pair.first, compared.count <= maxCompared, !tree.isEphemeral(znode) {
+                compared.append(znode)
+            }
+        }
+        guard compared.count <= maxCompared else { return nil }
+        return compared.compactMap { znode in
+            let (path, stat) = (tree.path(of: znode), tree.stat(of: znode))
+            var condition = Condition.none
+            // A change that skips conflicts leaves a key as it is, whatever it holds.
+            if change.skipsConflicts, !change.rules.replaces, stat.numChildren == 0 {
+                condition = .sameZnode(as: stat)
+            } else if !written.contains(path) {
+                condition = .mzxid([stat.mzxid])
+            }
+            if change.rules.prunes { condition.pzxid = stat.pzxid }
+            return condition == .none
+                ? nil : TransactionStep(.check(path: path, version: -1), condition)
+        }
     }
 
     /// The check that nothing at or below `top` has changed. A transaction can have only one.

@@ -20,10 +20,10 @@ package struct TreePlan: PlannedChange {
     /// Whether all steps fit into one transaction, with their guards.
     private(set) var fits: Bool = false
     let change: TreeChange
-    /// The subtree that the one transaction guards as a whole; nil if it guards single znodes.
-    private var guardedSubtree: ZnodePath?
+    /// The guards of the compared znodes that no step writes. Nil if the one transaction guards the
+    /// subtree as a whole.
+    private var singleGuards: [TransactionStep]?
 
-    package var changesTag: EntityTag? { tag }
     private var isAtomic: Bool { change.isAtomic }
     private var changesACL: Bool { change.changesACL }
 
@@ -52,30 +52,11 @@ package struct TreePlan: PlannedChange {
             hash.update(operation.body)
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
-        fits = size.fits(extraBytes: basis.extraBytes) && chooseGuards(basis)
-    }
-
-    /// A change that prunes promises the state of a whole subtree, so it guards that subtree, unless
-    /// other clients keep writing a part that it leaves alone. Any other change guards what it writes.
-    ///
-    /// - Returns: False if no guards fit into the transaction.
-    private mutating func chooseGuards(_ basis: PlanningContext) -> Bool {
-        let isBesideWriters = !change.rules.except.isEmpty || basis.progress.refusedChanges == tag
-        if change.rules.prunes, !isBesideWriters {
-            guardedSubtree = change.path
-            return basis.fits(all().write)
-        }
-        if basis.fits(all().write) { return true }
-        // One guard of a subtree needs less room than one for each znode.
-        let folders = (0..<stepCount).compactMap { step($0).operation.path }.map { $0.parent ?? $0 }
-        guard let common = ZnodePath.commonAncestor(of: folders) else { return false }
-        let top = common.isAtOrBelow(change.path) ? common : change.path
-        guardedSubtree = top
-        return !hasException(below: top) && basis.fits(all().write)
-    }
-
-    private func hasException(below top: ZnodePath) -> Bool {
-        change.rules.except.contains { $0.isAtOrBelow(top) }
+        fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all().write)
+        guard fits, isAtomic, basis.progress.prefersSingleGuards else { return }
+        let written = Set((0..<stepCount).compactMap { step($0).operation.path })
+        singleGuards = WriteGuards.checks(ofComparisonFor: change, in: basis.tree, besides: written)
+        if singleGuards != nil, !basis.fits(all().write) { singleGuards = nil }
     }
 
     private static func check(
@@ -132,7 +113,9 @@ package struct TreePlan: PlannedChange {
             difference.currentTree.find(difference.path) != nil
         {
             // Nothing differs. The guard of a subtree makes sure that this holds at the answer's zxid.
-            return PlannedWrite(write: all().write)
+            var planned = all()
+            planned.steps = 1
+            return planned
         }
         // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
         guard changesACL, let entry = difference.acl.dropFirst(step - stepCount).first,
@@ -150,9 +133,8 @@ package struct TreePlan: PlannedChange {
     private func all(latest: DataTree? = nil) -> PlannedWrite {
         let tree = difference.currentTree
         let steps = (0..<stepCount).map { self.step($0) }
-        if let guardedSubtree {
-            let checks =
-                [WriteGuards.check(ofSubtree: guardedSubtree, in: tree)] + noted.outerGuards
+        guard let singleGuards else {
+            let checks = [WriteGuards.check(ofSubtree: change.path, in: tree)] + noted.outerGuards
             return makeWrite(
                 steps, covering: 0..<stepCount,
                 as: checks + steps.map { TransactionStep($0.operation) })
@@ -161,11 +143,12 @@ package struct TreePlan: PlannedChange {
         var checks = WriteGuards(of: rebased.map(\.operation), in: tree, top: change.path).checks
         // A znode that is created again takes over its present ACL, which its mzxid does not cover.
         let recreated = steps.filter { $0.effect == .none }.compactMap(\.operation.path)
-        if let top = ZnodePath.commonAncestor(of: recreated), !hasException(below: top) {
+        if let top = ZnodePath.commonAncestor(of: recreated) {
             checks.append(WriteGuards.check(ofSubtree: top, in: tree))
         }
         return makeWrite(
-            rebased, covering: 0..<stepCount, as: checks + noted.outerGuards + guarded(rebased))
+            rebased, covering: 0..<stepCount,
+            as: checks + singleGuards + noted.outerGuards + guarded(rebased))
     }
 
     /// The steps, each with a guard of its own znode.
@@ -235,6 +218,7 @@ package struct TreePlan: PlannedChange {
             ? difference.currentTree.missingAncestors(of: difference.path) : []
         let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
         var planned = PlannedWrite(write: .transaction(parents + transaction), steps: range.count)
+        planned.spared = change.rules.except
         planned.counts.created = steps.count { $0.effect == .created }
         planned.counts.changed = steps.count { $0.effect == .changed }
         planned.counts.deleted = steps.count { $0.effect == .deleted }

@@ -84,7 +84,7 @@ struct ChangeRunner: Sendable {
                     try await apply(
                         plan, for: call, caller: caller, progress: &progress, willApply: willApply)
                 else {
-                    progress.addCollision(of: plan)
+                    progress.addCollision()
                     // Without a pause, the clients of the leader would win each time.
                     let maxPause = min(200, 2 << min(progress.collisions, 8))
                     try await pause(.milliseconds(Int.random(in: 0...maxPause)), caller)
@@ -151,11 +151,12 @@ struct ChangeRunner: Sendable {
         async throws(Problem) -> WriteOutcome.Committed?
     {
         try call.requireCurrentRights()
-        var caller = caller
+        var sender = caller
+        sender.identities += planned.identities
         // ZooKeeper's transactions cannot hold a change of an ACL beside the record of a key.
-        if case .setACL = planned.write { caller.key = nil }
+        if case .setACL = planned.write { sender.key = nil }
         let submitted = call.markQuorumWaitStart()
-        let outcome = await node.submitAndWait(planned.write, caller: caller, for: call)
+        let outcome = await node.submitAndWait(planned.write, caller: sender, for: call)
         metrics.countWrite(received: start, submitted: submitted)
         guard case .refused(let refusal) = outcome else {
             return try call.requireCommitted(planned.write, outcome)

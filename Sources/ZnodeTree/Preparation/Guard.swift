@@ -1,4 +1,4 @@
-import Jute
+package import Jute
 
 /// A condition that ZooKeeper does not have. It is sent as a check with version -1 and the path
 /// `/aviary/guard/<field>/<zxid>/<path>`. The condition is true if the field `<field>` in the stat
@@ -65,13 +65,39 @@ struct Guard: Equatable {
     /// - Parameters:
     ///   - znode: The znode after all outstanding changes.
     ///   - outstanding: The recent changes.
+    ///   - identities: Those of the request; see `Identity.sparing`.
     /// - Returns: Whether the condition is true. False if the zxid is so old that this is unknown.
-    func holds(for znode: SpeculativeZnode, _ outstanding: OutstandingChanges) -> Bool {
+    func holds(
+        for znode: SpeculativeZnode, _ outstanding: OutstandingChanges, _ identities: [Identity]
+    ) -> Bool {
         switch field {
         case .mzxid: znode.stat.mzxid == zxid.rawValue
         case .czxid: znode.stat.czxid == zxid.rawValue
         case .pzxid: znode.stat.pzxid == zxid.rawValue
-        case .unchanged: outstanding.isUnchanged(path, since: zxid, isLeaf: znode.isEphemeral)
+        case .unchanged:
+            outstanding.isUnchanged(
+                path, since: zxid, isLeaf: znode.isEphemeral,
+                spared: Identity.spared(by: identities))
         }
+    }
+}
+
+extension Identity {
+    private static let sparingScheme: String = "spared"
+    /// Each identity makes the checks of ACLs slower.
+    package static let maxSpared: Int = 64
+
+    /// Tells the leader that a guard with `unchanged` is not about ephemerals, or about these subtrees.
+    /// No client can prove these identities. A leader of 0.8 ignores them, and so refuses more.
+    package static func sparing(_ subtrees: [ZnodePath]) -> [Identity] {
+        let paths = subtrees.prefix(maxSpared).map { String(decoding: $0.bytes, as: UTF8.self) }
+        return ([""] + paths).map { Identity(scheme: sparingScheme, id: $0) }
+    }
+
+    /// Nil if the guard is about all znodes.
+    fileprivate static func spared(by identities: [Identity]) -> [ZnodePath]? {
+        let paths = identities.filter { $0.scheme == sparingScheme }.map(\.id)
+        return paths.isEmpty
+            ? nil : paths.filter { !$0.isEmpty }.map { ZnodePath(bytes: Array($0.utf8)) }
     }
 }

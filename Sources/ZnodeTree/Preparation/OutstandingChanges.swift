@@ -26,6 +26,8 @@ struct OutstandingChanges: Sendable {
     private struct Step: Sendable {
         var zxid: Zxid
         var subject: Subject
+        /// Whether this changes an ephemeral, or only counts a child in its parent.
+        var isMinor: Bool = false
 
         var bytes: Int {
             if case .znode(let key) = subject { key.bytes.count } else { 0 }
@@ -110,7 +112,11 @@ struct OutstandingChanges: Sendable {
         if let new { digest &+= new.digest }
         let before = znodes.updateValue(Node(zxid: zxid, znode: new), forKey: key)
         undo.append((key, before))
-        history.append(Step(zxid: zxid, subject: .znode(key)))
+        let countsChild = old != nil && new != nil && old?.numChildren != new?.numChildren
+        history.append(
+            Step(
+                zxid: zxid, subject: .znode(key),
+                isMinor: countsChild || (new ?? old)?.isEphemeral == true))
         if let owner = new?.session {
             track(key, of: owner, zxid: zxid)
         } else if let owner = old?.session {
@@ -129,8 +135,10 @@ struct OutstandingChanges: Sendable {
     ///
     /// `isLeaf` says that the znode has no children now, and has had none since its own last change.
     /// This is true of an ephemeral. The outstanding changes, which may be very many, are then not
-    /// searched.
-    func isUnchanged(_ path: ZnodePath, since zxid: Zxid, isLeaf: Bool) -> Bool {
+    /// searched. With `spared`, neither ephemerals nor these subtrees count.
+    func isUnchanged(
+        _ path: ZnodePath, since zxid: Zxid, isLeaf: Bool, spared: [ZnodePath]? = nil
+    ) -> Bool {
         guard let historyBase, historyBase <= zxid else { return false }
         let top = ZnodePath(bytes: Array(Self.canonical(path.bytes[...])))
         let own = BytesKey(top.bytes[...])
@@ -138,8 +146,11 @@ struct OutstandingChanges: Sendable {
         for step in history[..<(isLeaf ? forgotten : history.count)].reversed() {
             if step.zxid <= zxid { break }
             guard case .znode(let key) = step.subject, !isLeaf || key == own else { continue }
+            if spared != nil, step.isMinor { continue }
             let changed = ZnodePath(bytes: Array(key.bytes))
-            if changed.isAtOrBelow(top), !SystemPath.isHidden(changed, from: top) {
+            if changed.isAtOrBelow(top), !SystemPath.isHidden(changed, from: top),
+                spared?.contains(where: changed.isAtOrBelow) != true
+            {
                 return false
             }
         }

@@ -213,7 +213,9 @@ extension RequestPreparer {
         let resolved = try AccessPolicy.resolve(acl, for: request.input.identities)
         let old = try znode(at: subject.bytes[...], tree)
         try require(.admin, on: old, request)
-        if let condition, !condition.holds(for: old, outstanding) { throw .badVersion }
+        if let condition, !condition.holds(for: old, outstanding, request.input.identities) {
+            throw .badVersion
+        }
         var znode = old
         znode.stat.aversion = try nextVersion(after: old.stat.aversion, expected: version)
         znode.acl = resolved
@@ -237,7 +239,9 @@ extension RequestPreparer {
             guard condition != nil else { throw error }
             try require(.write, on: znode, request)
         }
-        if let condition, !condition.holds(for: znode, outstanding) { throw .badVersion }
+        if let condition, !condition.holds(for: znode, outstanding, request.input.identities) {
+            throw .badVersion
+        }
         let next = try nextVersion(after: znode.stat.version, expected: version)
         return .check(path: subject, version: next)
     }
