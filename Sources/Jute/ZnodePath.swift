@@ -140,3 +140,14 @@ extension UnsafeRawBufferPointer {
         return UnsafeRawBufferPointer(rebasing: self[..<end]).lastIndex(of: UInt8(ascii: "/"))
     }
 }
+
+extension ZnodePath {
+    /// The deepest path that is at or above all of `paths`; nil if there are none.
+    package static func commonAncestor(of paths: [ZnodePath]) -> ZnodePath? {
+        guard var top = paths.first else { return nil }
+        for path in paths {
+            while !path.isAtOrBelow(top), let parent = top.parent { top = parent }
+        }
+        return top
+    }
+}

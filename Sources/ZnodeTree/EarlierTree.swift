@@ -68,10 +68,13 @@ package struct EarlierTree {
     /// Whether `tree` has the earlier state, provided that all later changes were given.
     package var isComplete: Bool { failure == nil && placeholders.count == 0 }
 
-    /// Whether further changes of a znode can matter.
+    /// Whether further changes of a znode can matter. Those of a deleted one tell its last ACL, and the
+    /// sequence numbers that were used.
     @export(interface)
     package func needsChanges(of path: ZnodePath) -> Bool {
-        tree.find(path).map { !withData.contains($0.number) } ?? true
+        tree.find(path).map {
+            !withData.contains($0.number) || tree.store[$0.number].stat.czxid == 0
+        } ?? true
     }
 
     /// Takes the next change in the subtree.

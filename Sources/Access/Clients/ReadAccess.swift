@@ -77,9 +77,13 @@ package struct ReadAccess {
     package mutating func allows(_ acl: [ACL]) -> Bool { access.allows(.read, by: acl) }
 
     /// The rule for the past of a path: the ACL of that moment must allow the read. If the path exists
-    /// now, its present ACL must allow it too, even if the znode was deleted and created again.
-    package mutating func allowsPast(of path: ZnodePath, then: [ACL], now: [ACL]?) -> Bool {
-        allows(then) && now.map { allows($0) } != false && !SystemPath.isPrivate(path)
+    /// now, its present ACL must allow it too, even if the znode was deleted and created again. So
+    /// must the `last` ACL of a deleted znode, or a deletion would open the values that it has protected.
+    package mutating func allowsPast(
+        of path: ZnodePath, then: [ACL], now: [ACL]?, last: [ACL]? = nil
+    ) -> Bool {
+        allows(then) && now.map { allows($0) } != false && last.map { allows($0) } != false
+            && !SystemPath.isPrivate(path)
     }
 
     package mutating func refusal(

@@ -13,6 +13,8 @@ package struct Edit: PlannedChange {
     var kept: [ZnodePath] = []
     /// The ephemerals that an undo cannot bring back.
     package internal(set) var skipped: [ZnodePath] = []
+    /// See `SequenceCounters.pairs`.
+    var counterPairs: [ZnodePath: [Operation]] = [:]
     /// The `ETag` of the preview.
     package var tag: EntityTag?
     /// Whether a guard of the whole subtree lets other clients write ephemerals.
@@ -124,7 +126,8 @@ package struct Edit: PlannedChange {
             condition.czxid = tree.stat(of: path)?.czxid
             return .setACL(path, acl, condition)
         }
-        return .transaction(noteGuards + guards + operations.map { TransactionStep($0) })
+        return .transaction(
+            noteGuards + guards + operations.map { TransactionStep($0) }.adding(counterPairs))
     }
 
     package func write(at step: Int) -> PlannedWrite? {

@@ -20,9 +20,12 @@ package struct UndoPlanner: Sendable {
     private let credentials: Credentials
     /// See `HistoryReader.notes(around:)`.
     package var earlierNotes: [ZnodePath: DocumentNote] = [:]
+    package var counters: SequenceCounters = SequenceCounters()
 
     package init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
-        let all = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
+        let all = SequenceCounters.withoutPairs(transaction.changes).filter {
+            !$0.path.isAtOrBelow(SystemPath.outcomes)
+        }
         guard let top = ZnodePath.commonAncestor(of: all.map(\.path)) else {
             throw Self.nothingToUndo
         }
@@ -116,6 +119,7 @@ package struct UndoPlanner: Sendable {
             }
             try restoreEntries(besides: edit, in: returned, &restored)
             try edit.add(restored)
+            edit.counterPairs = try counters.pairs(for: edit.operations, in: basis.tree)
             try edit.finish(within: top)
         } catch  where error.code == .transactionTooLarge {
             var problem = error

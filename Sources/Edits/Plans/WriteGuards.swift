@@ -99,6 +99,29 @@ struct WriteGuards {
         }
     }
 
+    /// The subtrees that an import without pruning leaves alone. A leader spares only some, so those whose
+    /// tops were written last come first.
+    static func subtrees(notComparedFor change: TreeChange, in tree: DataTree) -> [ZnodePath] {
+        var compared: Set<ZnodeID> = []
+        change.rules.walk(tree, change.target, at: change.path).run { pair, _ in
+            if let znode = pair.first { compared.insert(znode) }
+        }
+        var others: [(znode: ZnodeID, written: Zxid)] = []
+        for folder in compared {
+            tree.forEachChild(of: folder) { child in
+                if !compared.contains(child), !tree.isEphemeral(child),
+                    case let stat = tree.stat(of: child)
+                {
+                    others.append((child, max(stat.mzxid, stat.pzxid)))
+                }
+                return true
+            }
+        }
+        return others.sorted { $0.written > $1.written }.prefix(Identity.maxSpared).map {
+            tree.path(of: $0.znode)
+        }
+    }
+
     /// The check that nothing at or below `top` has changed. A transaction can have only one.
     static func check(ofSubtree top: ZnodePath, in tree: DataTree) -> TransactionStep {
         // The creation of a missing top fails if another client has been first. So it is enough that
@@ -110,16 +133,5 @@ struct WriteGuards {
         var unchanged = Condition.none
         unchanged.unchangedSince = tree.lastApplied
         return TransactionStep(.check(path: top, version: -1), unchanged)
-    }
-}
-
-extension ZnodePath {
-    /// The deepest path that is at or above all of `paths`; nil if there are none.
-    static func commonAncestor(of paths: [ZnodePath]) -> ZnodePath? {
-        guard var top = paths.first else { return nil }
-        for path in paths {
-            while !path.isAtOrBelow(top), let parent = top.parent { top = parent }
-        }
-        return top
     }
 }

@@ -34,6 +34,7 @@ package struct TreeChange: Sendable {
     var approved: [EntityTag]?
     /// The largest number of znodes that a dry run lists for each kind of change.
     package var limit: Int
+    package var counters: SequenceCounters = SequenceCounters()
 
     package init(
         path: ZnodePath, target: DataTree, top: SubtreeRootEntry = SubtreeRootEntry(),

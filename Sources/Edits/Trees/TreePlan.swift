@@ -20,6 +20,8 @@ package struct TreePlan: PlannedChange {
     /// Whether all steps fit into one transaction, with their guards.
     private(set) var fits: Bool = false
     let change: TreeChange
+    /// See `SequenceCounters.pairs`.
+    private var counterPairs: [ZnodePath: [Operation]] = [:]
     /// The guards of the compared znodes that no step writes. Nil if the one transaction guards the
     /// subtree as a whole.
     private var singleGuards: [TransactionStep]?
@@ -52,6 +54,8 @@ package struct TreePlan: PlannedChange {
             hash.update(operation.body)
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
+        let operations = (0..<stepCount).lazy.map { [self] in step($0).operation }
+        counterPairs = try change.counters.pairs(for: operations, in: basis.tree)
         fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all().write)
         guard fits, isAtomic, basis.progress.prefersSingleGuards else { return }
         let written = Set((0..<stepCount).compactMap { step($0).operation.path })
@@ -197,7 +201,8 @@ package struct TreePlan: PlannedChange {
         for index in start..<stepCount {
             let step = self.step(index)
             let pathBytes = step.operation.path?.bytes.count ?? 0
-            bytes += step.operation.body.count + pathBytes + 64
+            let pairs = step.operation.path.flatMap { counterPairs[$0] } ?? []
+            bytes += step.operation.body.count + (1 + pairs.count) * (pathBytes + 64)
             if !steps.isEmpty, bytes > TreePlan.batchBytes || steps.count == TreePlan.batchCount {
                 break
             }
@@ -217,7 +222,8 @@ package struct TreePlan: PlannedChange {
             range.lowerBound == 0
             ? difference.currentTree.missingAncestors(of: difference.path) : []
         let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
-        var planned = PlannedWrite(write: .transaction(parents + transaction), steps: range.count)
+        var planned = PlannedWrite(
+            write: .transaction(parents + transaction.adding(counterPairs)), steps: range.count)
         planned.spared = change.rules.except
         planned.counts.created = steps.count { $0.effect == .created }
         planned.counts.changed = steps.count { $0.effect == .changed }

@@ -47,6 +47,8 @@ struct EventReader: Sendable {
     var partsTransactions = false
     /// Whether the read runs on a thread that other clients need. If so, it gives up early.
     var isQuick = false
+    /// For events from the disk: the present or last ACLs of their znodes.
+    var lastACLs: [Incarnation: [ACL]] = [:]
 
     /// This reader, with `isQuick` set.
     var quick: EventReader {
@@ -98,8 +100,49 @@ struct EventReader: Sendable {
         guard case .onDisk = outcome else { return complete(outcome) }
         source.node.history.readOlderTransactions(after: cursor.after, hasLeft: hasLeft) {
             excerpt in
-            complete(self.outcome(excerpt, cursor: cursor, progress: progress))
+            withLastACLs(for: excerpt, after: cursor.after, hasLeft: hasLeft) { result in
+                switch result {
+                case .success(let reader):
+                    complete(reader.outcome(excerpt, cursor: cursor, progress: progress))
+                case .failure(let gone):
+                    complete(gone == .interrupted ? .onDisk : .expired(floor: gone.floor))
+                }
+            }
         }
+    }
+
+    /// Searches the later history for the znodes of an excerpt that have been deleted since.
+    private func withLastACLs(
+        for excerpt: ChangeHistory.Excerpt, after zxid: Zxid,
+        hasLeft: @escaping @Sendable () -> Bool,
+        complete: @escaping @Sendable (Result<EventReader, HistoryGone>) -> Void
+    ) {
+        guard case .transactions(let transactions, _) = excerpt else {
+            return complete(.success(self))
+        }
+        var known = self
+        var deleted: Set<Incarnation> = []
+        let tree = source.node.served.view()
+        for change in transactions.lazy.flatMap(\.changes)
+        where filter.mayMatch(changeOf: change.path) {
+            let znode = Incarnation(change.path, change.znode)
+            if change.kind == .deleted {
+                known.lastACLs[znode] = change.znode.acl
+                deleted.remove(znode)
+            } else if znode.exists(in: tree) {
+                known.lastACLs[znode] = tree.acl(of: change.path)
+            } else {
+                deleted.insert(znode)
+            }
+        }
+        if deleted.isEmpty { return complete(.success(known)) }
+        source.node.history.readInBackground(
+            hasLeft: hasLeft,
+            { [known, deleted] history throws(HistoryGone) -> EventReader in
+                var reader = known
+                reader.lastACLs.merge(try history.lastACLs(of: deleted, after: zxid)) { $1 }
+                return reader
+            }, complete: complete)
     }
 
     private func outcome(
@@ -143,7 +186,11 @@ struct EventReader: Sendable {
                     InlineWork.cost(toCheck: event.znode.acl)
                     + InlineWork.cost(toCheck: present ?? [])
                 if isTooSlow { return false }
-                if access.allowsPast(of: event.path, then: event.znode.acl, now: present) {
+                let znode = Incarnation(event.path, event.znode)
+                let last = source.node.history.recentACL(of: znode) ?? lastACLs[znode]
+                if access.allowsPast(
+                    of: event.path, then: event.znode.acl, now: present, last: last)
+                {
                     var event = event
                     if let published, credentials.role(at: event.path) < .read {
                         guard source.node.served.read({ published.isPublic(event, in: $0) }) else {
@@ -152,7 +199,9 @@ struct EventReader: Sendable {
                         event.previous = nil
                     }
                     if filter.includesValue || filter.includesPrevious {
-                        event.isProtected = event.znode.acl.protects || present?.protects == true
+                        event.isProtected =
+                            event.znode.acl.protects || present?.protects == true
+                            || last?.protects == true
                     }
                     if forgotten.covers(event.path, at: event.zxid) {
                         event.forgetValues(present: source.node.served.view())

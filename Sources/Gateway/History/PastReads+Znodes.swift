@@ -51,12 +51,13 @@ extension PastReads {
     }
 
     /// Checks that the client is allowed to read the znode. The znode's ACL at the earlier moment
-    /// must allow this. If the znode still exists, its present ACL must allow this too.
+    /// must allow this. So must the present ACL at its path, and the last ACL of a deleted znode.
     private func requireReadable(
         _ found: PastAndPresent, path: ZnodePath, for call: Call
     ) throws(Problem) -> PastZnode {
-        for znode in [found.present, found.past].compactMap(\.self) {
-            try call.credentials.check(.read, on: path, znode.attributes.acl)
+        let acls = [found.present?.attributes.acl, found.past?.attributes.acl, found.lastACL]
+        for acl in acls.compactMap(\.self) {
+            try call.credentials.check(.read, on: path, acl)
         }
         guard let past = found.past else { throw Problem(.noNode, path: path, zxid: found.zxid) }
         return past
@@ -83,11 +84,18 @@ extension PastReads {
             ) { call.credentials.mayRead($0) ? ACL.open : closed }
             if children.count < found.page.names.count { found.page.hasMore = true }
             found.page.names = children.map(\.name)
-            found.children = children.map { name, past in
-                let path = path.appending(name)
-                return self.listedChild(
-                    name, past: past, presentACL: moment.present.acl(of: path), path: path,
-                    for: call)
+            let znodes = children.map { Incarnation(path.appending($0.name), $0.znode.attributes) }
+            let deleted =
+                request.includesData ? znodes.filter { !$0.exists(in: moment.present) } : []
+            let lastACLs = try reader.lastACLs(of: Set(deleted), after: moment.zxid)
+            var access = ReadAccess(call.credentials)
+            found.children = zip(children, znodes).map { child, znode in
+                let isReadable = access.allowsPast(
+                    of: znode.path, then: child.znode.attributes.acl,
+                    now: moment.present.acl(of: znode.path), last: lastACLs[znode])
+                return ListedChild(
+                    name: child.name, state: ZnodeState(child.znode.attributes),
+                    data: isReadable ? child.znode.data ?? [] : nil)
             }
             return found
         } answer: { found throws(Problem) in
@@ -105,19 +113,6 @@ extension PastReads {
                 })
         }
     }
-
-    /// The state of a child znode at the earlier moment. Its data are included only if its ACL at
-    /// that moment lets the client read them. If the child still exists, its present ACL must allow
-    /// this too.
-    private func listedChild(
-        _ name: [UInt8], past: PastZnode, presentACL: [ACL]?, path: ZnodePath, for call: Call
-    ) -> ListedChild {
-        let attributes = past.attributes
-        var access = ReadAccess(call.credentials)
-        let isReadable = access.allowsPast(of: path, then: attributes.acl, now: presentACL)
-        return ListedChild(
-            name: name, state: ZnodeState(attributes), data: isReadable ? past.data ?? [] : nil)
-    }
 }
 
 /// A znode at an earlier moment and now. `past` is nil if the znode did not exist at that moment.
@@ -126,6 +121,8 @@ private struct PastAndPresent: Sendable {
     var zxid: Zxid
     var past: PastZnode?
     var present: PastZnode?
+    /// That of `past` when it was deleted.
+    var lastACL: [ACL]?
 
     init(
         path: ZnodePath, reader: HistoryReader, moment: PastReads.PastMoment,
@@ -135,6 +132,11 @@ private struct PastAndPresent: Sendable {
         present = PastZnode(path, in: moment.present)
         past = try reader.znode(
             path, at: zxid, current: present, now: moment.now, withData: withData)
+        if let znode = past.map({ Incarnation(path, $0.attributes) }),
+            !znode.exists(in: moment.present)
+        {
+            lastACL = try reader.lastACLs(of: [znode], after: zxid)[znode]
+        }
     }
 }
 

@@ -27,11 +27,19 @@ struct UndoResource: Sendable {
             return past.answerFromHistory(to: .zxid(zxid), of: nil, call) {
                 reader, moment throws(HistoryGone) in
                 let found = try reader.transaction(zxid, maxReplacedBytes: maxBytes)
-                return (found, try reader.notes(around: found?.0.changes ?? [], at: moment))
-            } answer: { found, notes throws(Problem) in
+                let changes = found?.0.changes ?? []
+                var counters = SequenceCounters()
+                try reader.forEachDeletion(
+                    at: Set(changes.filter { $0.kind == .deleted }.map(\.path)),
+                    after: zxid.previous, through: moment.now
+                ) { counters.add($0, for: call.identities) }
+                try past.findQueues(among: &counters, reader: reader, through: moment.now)
+                return (found, try reader.notes(around: changes, at: moment), counters)
+            } answer: { found, notes, counters throws(Problem) in
                 guard let (transaction, isWhole) = found else { throw UndoPlanner.nothingToUndo }
                 var reversal = try UndoPlanner(transaction, for: call.credentials)
                 reversal.earlierNotes = notes
+                reversal.counters = counters
                 call.setAuditSubject(subtree: reversal.top, isDryRun: isDryRun)
                 guard isWhole else {
                     throw reversal.suggestingRollback(

@@ -231,13 +231,14 @@ struct TreesResource: Sendable {
         } answer: { earlier, top, moment throws(Problem) in
             let tree = try earlier.get(else: OwnerAccess.tooLarge)
             try OwnerAccess.requireSubtreeReadable(path, in: tree, call.credentials)
-            let change = TreeChange(
+            var change = TreeChange(
                 path: path, target: tree, top: top, moment: moment.zxid,
                 forgotten: ForgottenValues.version(in: moment.present),
                 rules: .init(except: request.except),
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
-            return .task { () throws(Problem) in
+            change.counters = earlier.counters
+            return .task { [change] () throws(Problem) in
                 defer { withExtendedLifetime((slot, earlier.share)) {} }
                 return try await change.answer(call, runner)
             }

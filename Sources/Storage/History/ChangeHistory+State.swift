@@ -10,6 +10,8 @@ extension ChangeHistory {
         /// The approximate size of each transaction in `window`.
         var sizes = Deque<TransactionSize>()
         var windowSize = TransactionSize()
+        /// The last change of each znode's ACL in `window`.
+        var recentACLs: [Incarnation: (zxid: Zxid, acl: [ACL])] = [:]
         var base = Zxid.zero
         var last = Zxid.zero
         /// The last transaction of the served tree. After a start, the files may already have later
@@ -54,6 +56,7 @@ extension ChangeHistory {
             if cause == .wrong || zxid < visible { expired = nil }
             window = []
             sizes = []
+            recentACLs = [:]
             windowSize = TransactionSize()
             unwritten = TransactionSize()
             base = zxid

@@ -132,6 +132,7 @@ package final class ChangeHistory: Sendable {
             let transaction = HistoricTransaction(result)
             let size = transaction.size
             state.window.append(transaction)
+            state.rememberACL(of: transaction)
             state.sizes.append(size)
             state.windowSize += size
             state.unwritten += size
@@ -216,7 +217,8 @@ package final class ChangeHistory: Sendable {
             // is larger than the limit.
             let queue = state.unwritten.new
             guard isOnDisk || queue - size.new > maxQueueLength else { return }
-            state.window.removeFirst()
+            let oldest = state.window.removeFirst()
+            state.forgetACL(of: oldest)
             state.sizes.removeFirst()
             state.windowSize -= size
             state.base = first.zxid

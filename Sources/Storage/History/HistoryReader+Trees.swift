@@ -11,12 +11,14 @@ extension HistoryReader {
     ///   - now: The last transaction in `tree`. It must not be before `zxid`.
     ///   - maxBytes: The limit for `EarlierTree.contentBytes`.
     ///   - reserve: Gets the size of the copy so far. Returns whether to continue.
+    ///   - onDeletion: Gets each later deletion at a path of the earlier state, and perhaps others.
     /// - Returns: The copy, which shares unchanged znodes with `tree`; nil if it exceeds `maxBytes`,
     ///   or if `reserve` has returned false.
     /// - Throws: An error if the history does not reach back to `zxid`.
     package func tree(
         _ path: ZnodePath, at zxid: Zxid, now tree: DataTree, through now: Zxid,
-        maxBytes: Int = .max, reserve: @escaping (EarlierTree.Size) -> Bool = { _ in true }
+        maxBytes: Int = .max, reserve: @escaping (EarlierTree.Size) -> Bool = { _ in true },
+        onDeletion: (Change) -> Void = { _ in }
     ) throws(HistoryGone) -> DataTree? {
         let subject = HistoryFilter(path, .subtree)
         var earlier = EarlierTree(path, at: zxid, from: tree, reserve: reserve)
@@ -29,6 +31,9 @@ extension HistoryReader {
                     forgotten.hasValue(replacedBy: change, at: transaction.zxid)
                 {
                     needsForgotten = true
+                }
+                if change.kind == .deleted, earlier.tree.find(change.path) != nil {
+                    onDeletion(change)
                 }
                 if earlier.contentBytes > maxBytes { return false }
             }
