@@ -109,8 +109,14 @@ extension ZnodePath {
         try parse(bytes.count > 2 && bytes.last == UInt8(ascii: "/") ? bytes.dropLast() : bytes)
     }
 
+    /// `/app/$name` ends with a slash if the variable is empty, and must not write `/app`.
+    package static let trailingSlash: Problem = Problem(
+        .badPath,
+        "The path of a write must not end with a slash, because a variable may have been empty.")
+
     /// Checks a whole path that a client has sent in JSON or in a header.
     package static func parse(_ bytes: [UInt8]) throws(Problem) -> ZnodePath {
+        if bytes.count > 1, bytes.last == UInt8(ascii: "/") { throw trailingSlash }
         let path = ZnodePath(bytes: bytes)
         guard bytes.first == UInt8(ascii: "/") else {
             throw Problem(.badPath, "A path must begin with a slash.")

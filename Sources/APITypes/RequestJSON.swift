@@ -68,7 +68,7 @@ extension JSONObject {
         guard case .string(let text)? = self["path"] else {
             throw Problem(.badRequest, "path must be the path of a znode.")
         }
-        return try ZnodePath.parseAllowingTrailingSlash(text)
+        return try ZnodePath.parse(text)
     }
 
     /// Refuses an object with unknown members. If an unknown member were ignored, a misspelt

@@ -136,7 +136,7 @@ struct PathArgument: ExpressibleByArgument {
 
     let path: ZnodePath
     /// As in `/apps/$name`, if the variable is not set.
-    var hasLastSlash: Bool = false
+    private(set) var hasLastSlash: Bool = false
 
     var text: String { String(decoding: path.bytes, as: UTF8.self) }
     var defaultValueDescription: String { "\(path)" }
@@ -162,8 +162,8 @@ struct PathArgument: ExpressibleByArgument {
 extension PathArgument {
     init?(argument: String) {
         var text = argument.hasPrefix("/") ? argument : "/" + argument
-        hasLastSlash = text.hasSuffix("/")
-        if text.utf8.count > 1, hasLastSlash { text.removeLast() }
+        hasLastSlash = text.utf8.count > 1 && text.hasSuffix("/")
+        if hasLastSlash { text.removeLast() }
         path = ZnodePath(text)
         // An empty argument usually comes from a variable that is not set. It must not mean `/`.
         guard !argument.isEmpty, path.isValid else {
@@ -174,6 +174,27 @@ extension PathArgument {
                 """)
             return nil
         }
+    }
+}
+
+/// The path of a znode that a command writes. It must not end with a slash.
+struct WrittenPath: ExpressibleByArgument {
+    let path: ZnodePath
+
+    var text: String { String(decoding: path.bytes, as: UTF8.self) }
+
+    static let defaultCompletionKind: CompletionKind = PathArgument.defaultCompletionKind
+
+    static let rule: String =
+        "the path of a write must not end with a slash, because a variable may have been empty"
+
+    init?(argument: String) {
+        guard let stated = PathArgument(argument: argument) else { return nil }
+        guard !stated.hasLastSlash else {
+            printNotice(Self.rule)
+            return nil
+        }
+        path = stated.path
     }
 }
 

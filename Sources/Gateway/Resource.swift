@@ -229,15 +229,11 @@ package struct MatchedRequest: Sendable {
             try query.check(
                 known: operation.allParameters,
                 lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
-            // This is how `/app/$name` looks if the variable is not set.
-            if head.rawPath.last == UInt8(ascii: "/") || isSame(head.rawPath.suffix(3), as: "%2f"),
-                target != .path(.root),
-                try [query.flag("recursive"), query.flag("prune")].contains(true)
-            {
-                throw Problem(
-                    .badPath,
-                    "This request deletes a subtree, so its path must not end with a slash.")
-            }
+        }
+        if method != .get, case .path(let path) = target, !path.isRoot,
+            head.rawPath.last == UInt8(ascii: "/") || isSame(head.rawPath.suffix(3), as: "%2f")
+        {
+            throw ZnodePath.trailingSlash
         }
         if !operation.traits.contains(.fenced) {
             try head.headers.refuse("Idempotency-Key")

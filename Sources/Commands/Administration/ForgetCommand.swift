@@ -16,18 +16,11 @@ struct ForgetCommand: ClientCommand {
               aviary forget /app/password
             """)
 
-    @Argument(help: "The top of the subtree. It need not exist any more.") var path: PathArgument
+    @Argument(help: "The top of the subtree. It need not exist any more.") var path: WrittenPath
     @Flag(help: "Only check that it would work.") var dryRun: Bool = false
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func validate() throws {
-        if path.hasLastSlash, path.path != .root {
-            throw ValidationError(
-                "The path ends with a slash, as if a variable were not set. Remove the slash.")
-        }
-    }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let hasPast = try await Self.hasHistory(path.path, client)

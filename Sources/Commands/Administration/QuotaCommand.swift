@@ -26,6 +26,7 @@ struct QuotaCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let isSetting = maxZnodes != nil || maxBytes != nil
+        if isSetting || remove, path.hasLastSlash { throw AviaryError(.usage, WrittenPath.rule) }
         if remove {
             if isSetting { throw AviaryError(.usage, "--remove cannot be combined with a limit") }
             _ = try await client.send(Request(.DELETE, "/v1/quotas", path.path))

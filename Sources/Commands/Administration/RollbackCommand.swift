@@ -19,7 +19,7 @@ struct RollbackCommand: WritingCommand {
               aviary rollback /app --to 0000000100000025 --except /app/jobs --yes
             """)
 
-    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "The top of the subtree.") var path: WrittenPath
     @Option(
         help: .init("The moment: \(HistoryPoint.forms).", valueName: "moment"),
         transform: MomentArgument.init)
@@ -27,7 +27,7 @@ struct RollbackCommand: WritingCommand {
     @Option(
         help: .init(
             "Leave this znode and all below it as they are. Can be repeated.", valueName: "path"))
-    var except: [PathArgument] = []
+    var except: [WrittenPath] = []
     @Flag(help: "Only show what would change.") var dryRun = false
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
     @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false

@@ -135,7 +135,7 @@ struct ImportCommand: WritingCommand {
         case fail, skip, replace
     }
 
-    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "The top of the subtree.") var path: WrittenPath
     @Argument(
         help: "The file; - for standard input; or a folder with writes that a node has set aside.",
         completion: .file()) var file = "-"

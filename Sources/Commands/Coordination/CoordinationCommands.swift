@@ -45,7 +45,7 @@ struct LockCommand: ClientCommand {
               aviary lock /jobs/mail --once-per 1h -- ./mail.sh    # in the crontab of each machine
             """)
 
-    @Argument(help: "The name of the lock.") var path: PathArgument
+    @Argument(help: "The name of the lock.") var path: WrittenPath
     @Flag(name: .shortAndLong, help: "Do not wait if another client holds the lock.") var noWait =
         false
     @Option(name: .shortAndLong, help: .init("Wait at most this long.", valueName: "duration"))
@@ -101,7 +101,7 @@ struct ElectCommand: ClientCommand {
               aviary elect /leaders/scheduler 10.0.0.7:80 -- ./scheduler
             """)
 
-    @Argument(help: "The name of the election.") var path: PathArgument
+    @Argument(help: "The name of the election.") var path: WrittenPath
     @Argument(help: "What others see of this candidate (default: the machine's name).")
     var value: String?
     @Option(

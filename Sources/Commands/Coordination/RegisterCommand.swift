@@ -16,7 +16,7 @@ struct RegisterCommand: ClientCommand {
               aviary ls /services/web --values
             """)
 
-    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: "The znode.") var path: WrittenPath
     @Argument(help: valueHelp) var value: String?
     @OptionGroup var acl: ACLOptions
     @OptionGroup(title: "Health") var health: HealthCheck

@@ -18,7 +18,7 @@ struct SetCommand: WritingCommand {
               aviary set /app/offset -- -5                # a value that begins with a dash
             """)
 
-    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: "The znode.") var path: WrittenPath
     @Argument(help: valueHelp) var value: String?
     @Option(help: .init("Write only if the znode has this version.", valueName: "n"))
     var ifVersion: Int32?

@@ -95,7 +95,7 @@ struct CreateCommand: WritingCommand {
               aviary create /cache/page @page.html --ttl 1h
             """)
 
-    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: "The znode.") var path: WrittenPath
     @Argument(help: valueHelp) var value: String?
     @Flag(name: .shortAndLong, help: "Append the parent's next number to the name.")
     var sequential = false
@@ -133,7 +133,7 @@ struct RemoveCommand: WritingCommand {
               aviary rm -r /app        # with everything below it, in one transaction
             """)
 
-    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: "The znode.") var path: WrittenPath
     @Flag(name: .shortAndLong, help: "Also delete everything below it.") var recursive = false
     @Flag(name: .shortAndLong, help: "Succeed if the znode does not exist.") var force = false
     @Option(help: .init("Delete only if the znode has this version.", valueName: "n"))

@@ -16,12 +16,9 @@ struct PublicResource: Sendable {
     /// `PUT` makes a subtree public, and `DELETE` withdraws it.
     func publishOrUnpublish(_ call: Call) throws(Problem) -> Reply {
         let publishes = call.method == .put
-        // Neither {"public":false} nor `/teams/$name` with an empty variable may publish anything.
+        // {"public":false} must not publish anything.
         guard JSONObject.isAbsent(call.request.body) else {
             throw Problem(.badRequest, "This request has no body.")
-        }
-        if publishes, call.path != .root, call.request.head.rawPath.last == UInt8(ascii: "/") {
-            throw Problem(.badPath, "A public subtree must not end with a slash.")
         }
         return .task { () throws(Problem) in
             let (paths, zxid) = try await editor.change(call) { list, tree throws(Problem) in

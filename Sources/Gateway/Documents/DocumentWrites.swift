@@ -27,13 +27,6 @@ struct DocumentWrites: Sendable {
             )
         }
         let mayDelete = try call.query.flag("prune", default: true)
-        // This is how `/app/$name` looks if the variable is not set.
-        if call.method == .put, !call.path.isRoot,
-            call.request.head.rawPath.last == UInt8(ascii: "/")
-        {
-            throw Problem(
-                .badPath, "This request replaces a subtree, so its path must not end with a slash.")
-        }
         let condition = try ReadCondition(headers: call.headers)
         if case .tags = condition.ifNoneMatch {
             throw Problem(.badRequest, "On writes, If-None-Match can only be *.")

@@ -58,11 +58,6 @@ struct ForgetResource: Sendable {
         let path = try body.path()
         try SystemPath.requireOrdinary(path)
         guard path.bytes.count <= 8 << 10 else { throw Problem(.badPath, "The path is too long.") }
-        // This is how `/app/$name` looks if the variable is not set.
-        if !path.isRoot, case .string(let text)? = body["path"], text.last == UInt8(ascii: "/") {
-            throw Problem(
-                .badPath, "This request covers a subtree, so its path must not end with a slash.")
-        }
         return path
     }
 

@@ -67,7 +67,7 @@ struct RollbackRequest: Sendable {
                 throw Problem(
                     .badRequest, "The paths to leave out have more than 128 KiB together.")
             }
-            let path = try ZnodePath.parseAllowingTrailingSlash(text)
+            let path = try ZnodePath.parse(text)
             guard path != top, path.isAtOrBelow(top) else {
                 throw Problem(
                     .badRequest, "A path to leave out must be a full path below \(top).", path: path

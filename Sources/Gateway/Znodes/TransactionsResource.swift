@@ -129,11 +129,7 @@ struct TransactionRequest: Sendable {
                 .badRequest,
                 #"An operation must be {"op":"check"|"create"|"set"|"put"|"delete","path",…}."#)
         }
-        // In ZooKeeper, a last slash before a sequence number would name a child.
-        let isNumbered = object["sequential"] == .bool(true)
-        let path =
-            try isNumbered
-            ? ZnodePath.parse(pathBytes) : ZnodePath.parseAllowingTrailingSlash(pathBytes)
+        let path = try ZnodePath.parse(pathBytes)
         try SystemPath.checkWritable(path, by: call)
         try call.credentials.require(kind == .check ? .read : .write, at: path)
         switch kind {

@@ -13,17 +13,10 @@ struct PublicCommand: AdministrativeCommand {
               sudo aviary access public /flags --withdraw
             """)
 
-    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "The top of the subtree.") var path: WrittenPath
     @Flag(help: "End the public access at and below this path.") var withdraw: Bool = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func validate() throws {
-        if path.hasLastSlash, path.text != "/" {
-            throw ValidationError(
-                "The path ends with a slash, as if a variable were not set. Remove the slash.")
-        }
-    }
 
     private func warnOfUnreadableRoot(_ client: EnsembleClient) async {
         do {

@@ -6,7 +6,7 @@ import Jute
 
 /// What `diff` and `apply` compare.
 struct SourceOptions: ParsableArguments {
-    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "The top of the subtree.") var path: WrittenPath
     @Argument(
         help:
             "A JSON, YAML, .env or .properties file, a folder, or - for standard input. Several ones are merged in order.",
@@ -151,13 +151,6 @@ struct ApplyCommand: WritingCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func validate() throws {
-        if yes, source.prune, source.path.hasLastSlash, source.path.path != .root {
-            throw ValidationError(
-                "The path ends with a slash, as if a variable were not set. Remove it to prune.")
-        }
-    }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var change = try await source.makeChange(client, approval: .plan)

@@ -53,7 +53,7 @@ struct ExecCommand: ClientCommand {
         help: .init(
             "Restart one instance at a time, under this lock. If COMMAND fails with new values, it gets its last good ones.",
             valueName: "lock"))
-    var rolling: PathArgument?
+    var rolling: WrittenPath?
     @Option(
         help: .init(
             "With --rolling: trust new values only when COMMAND has run with them for this time, such as 60s, from its first successful check.",

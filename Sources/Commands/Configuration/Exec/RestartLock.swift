@@ -9,7 +9,7 @@ actor RestartLock {
     private let supervisor: Supervisor
     private var held: AviaryLock?
 
-    init(client: EnsembleClient, path: PathArgument, supervisor: Supervisor) {
+    init(client: EnsembleClient, path: WrittenPath, supervisor: Supervisor) {
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("value", "\(machineName()), process \(getpid())")
         }
