@@ -128,7 +128,9 @@ extension Resource {
         static let json = Traits(rawValue: 4)
         /// The body is written to a file while it arrives.
         static let uploads = Traits(rawValue: 8)
-        /// A write that can have the headers `Aviary-Fence` and `Idempotency-Key`.
+        /// A write that can have the header `Idempotency-Key`.
+        static let keyed: Traits = Traits(rawValue: 1 << 23)
+        /// A write that can have the header `Aviary-Fence`.
         static let fenced = Traits(rawValue: 16)
         /// The query may have several `path` parameters.
         static let severalPaths = Traits(rawValue: 32)
@@ -235,10 +237,8 @@ package struct MatchedRequest: Sendable {
         {
             throw ZnodePath.trailingSlash
         }
-        if !operation.traits.contains(.fenced) {
-            try head.headers.refuse("Idempotency-Key")
-            try head.headers.refuse("Aviary-Fence")
-        }
+        if !operation.traits.contains(.keyed) { try head.headers.refuse("Idempotency-Key") }
+        if !operation.traits.contains(.fenced) { try head.headers.refuse("Aviary-Fence") }
         // The body would be stored as the whole value (RFC 9110, section 14.5).
         if method == .put, head.headers.contains("Content-Range") {
             throw Problem(

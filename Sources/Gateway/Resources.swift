@@ -18,14 +18,14 @@ extension Resource {
             ),
             .put(
                 { $0.znodeWrites.putZnode },
-                parameters: ["parents", "mode", "ttl", "version", "raw"], traits: .fenced),
+                parameters: ["parents", "mode", "ttl", "version", "raw"], traits: [.fenced, .keyed]),
             .post(
                 { $0.znodeWrites.createChild },
                 parameters: ["name", "sequential", "parents", "mode", "ttl"],
-                traits: [.fenced, .unconditional]),
+                traits: [.fenced, .keyed, .unconditional]),
             .delete(
                 { $0.znodeWrites.deleteZnode }, parameters: ["recursive", "atomic", "version"],
-                traits: .fenced)),
+                traits: [.fenced, .keyed])),
         Resource(
             "/v1/children/{path}", metric: "children",
             .get(
@@ -42,22 +42,22 @@ extension Resource {
                 traits: [.waits, .publishable]),
             .put(
                 { $0.documentWrites.writeDocument }, parameters: ["dryRun", "values", "acl"],
-                traits: [.json, .fenced, .planned, .document]),
+                traits: [.json, .fenced, .keyed, .planned, .document]),
             .patch(
                 { $0.documentWrites.writeDocument },
                 parameters: ["dryRun", "values", "acl", "prune"],
-                traits: [.json, .fenced, .planned, .document])),
+                traits: [.json, .fenced, .keyed, .planned, .document])),
         Resource(
             "/v1/acl/{path}", metric: "acl",
             .get(
                 { $0.acls.readACL }, parameters: ["consistency", "maxStale", "wait"], traits: .waits
             ),
-            .put({ $0.acls.putACL }, parameters: ["version"], traits: [.json, .audited])),
+            .put({ $0.acls.putACL }, parameters: ["version"], traits: [.json, .audited, .fenced])),
         Resource(
             "/v1/transactions", metric: "transactions",
             .post(
                 { $0.transactions.transact }, parameters: [],
-                traits: [.json, .fenced, .unconditional])),
+                traits: [.json, .fenced, .keyed, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
             .post(
@@ -74,10 +74,10 @@ extension Resource {
                 traits: .unconditional),
             .put(
                 { $0.quotas.putQuota }, parameters: [],
-                traits: [.json, .administrative, .unconditional]),
+                traits: [.fenced, .json, .administrative, .unconditional]),
             .delete(
                 { $0.quotas.deleteQuota }, parameters: [],
-                traits: [.administrative, .unconditional])),
+                traits: [.fenced, .administrative, .unconditional])),
 
         Resource(
             "/v1/search/{path}", metric: "search",
@@ -138,14 +138,19 @@ extension Resource {
             "/v1/undo", metric: "undo",
             .post(
                 { $0.undo.undo }, parameters: [],
-                traits: [.json, .administrative, .forOwners, .fenced, .planned, .unconditional])),
+                traits: [
+                    .json, .administrative, .forOwners, .fenced, .keyed, .planned, .unconditional,
+                ])),
         Resource(
             "/v1/forget", metric: "forget",
-            .post({ $0.forgetting.forget }, parameters: [], traits: [.json, .administrative])),
+            .post(
+                { $0.forgetting.forget }, parameters: [], traits: [.fenced, .json, .administrative])
+        ),
         Resource(
             "/v1/rollbacks", metric: "rollbacks",
             .post(
-                { $0.trees.rollBack }, parameters: [], traits: [.json, .administrative, .forOwners])
+                { $0.trees.rollBack }, parameters: [],
+                traits: [.fenced, .json, .administrative, .forOwners])
         ),
         Resource(
             "/v1/tree/{path}", metric: "tree",
@@ -155,7 +160,7 @@ extension Resource {
             .put(
                 { $0.trees.putTree },
                 parameters: ["onConflict", "prune", "dryRun", "atomic", "parents"],
-                traits: [.uploads, .administrative, .forOwners, .forRescues])),
+                traits: [.fenced, .uploads, .administrative, .forOwners, .forRescues])),
 
         // MARK: Operation
 

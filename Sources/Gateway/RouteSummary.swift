@@ -22,7 +22,7 @@ package struct RouteSummary: Sendable {
         let operation = resource?.operations.first { $0.method == method }
         let traits = operation?.traits ?? []
         address = resource?.address ?? ""
-        acceptsKey = traits.contains(.fenced)
+        acceptsKey = traits.contains(.keyed)
         onlyReads = method == .get || method == .options || traits.contains(.onlyReads)
         uploads = traits.contains(.uploads)
         isImpersonal = traits.contains(.file) || traits.isSuperset(of: [.open, .essential])

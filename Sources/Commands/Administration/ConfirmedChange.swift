@@ -59,7 +59,10 @@ struct ConfirmedChange {
     /// What `--dry-run --json` prints of the preview.
     var printed: (JSONValue) -> JSONValue = { $0 }
     /// Can refuse a preview before it is approved.
-    var check: (_ preview: JSONValue) throws(AviaryError) -> Void = { _ in }
+    var check: (_ preview: JSONValue) async throws(AviaryError) -> Void = { _ in }
+
+    /// False for a change that writes no znodes of users.
+    var isFenced: Bool = true
 
     func preview(_ client: EnsembleClient) async throws(AviaryError) -> Answer {
         try await withProgress("comparing") { () throws(AviaryError) in
@@ -111,7 +114,7 @@ struct ConfirmedChange {
         if flags.asJSON, flags.isDryRun { output(json: printed(preview)) }
         let next = flags.next(changesAnything: await show(preview, flags.asJSON))
         if next == .stop { return nil }
-        try check(preview)
+        try await check(preview)
         // Without a tag, the question would be in vain.
         _ = try approval.tag(of: answer)
         if next == .ask {
@@ -126,7 +129,8 @@ struct ConfirmedChange {
 
     func apply(ifMatch tag: String?, _ client: EnsembleClient) async throws(AviaryError) -> Answer {
         try await withProgress("applying") { () throws(AviaryError) in
-            try await client.send(request(false).with(header: "If-Match", tag))
+            let write = request(false).with(header: "If-Match", tag)
+            return try await client.send(isFenced ? write.fenced() : write)
         }
     }
 }

@@ -29,11 +29,11 @@ struct QuotaCommand: ClientCommand {
         if isSetting || remove, path.hasLastSlash { throw AviaryError(.usage, WrittenPath.rule) }
         if remove {
             if isSetting { throw AviaryError(.usage, "--remove cannot be combined with a limit") }
-            _ = try await client.send(Request(.DELETE, "/v1/quotas", path.path))
+            _ = try await client.send(Request(.DELETE, "/v1/quotas", path.path).fenced())
             return
         }
         let read = Request(.GET, "/v1/quotas", path.path, ["consistency": "linearizable"])
-        let write = Request(.PUT, "/v1/quotas", path.path).repeatable().with { json in
+        let write = Request(.PUT, "/v1/quotas", path.path).fenced().repeatable().with { json in
             json.member("maxZnodes", maxZnodes)
             json.member("maxBytes", maxBytes?.bytes)
         }

@@ -163,6 +163,7 @@ struct ImportCommand: WritingCommand {
                 "atomic": "\(!size.inSteps)", "parents": parents ? "true" : nil,
             ]
         ).withLongTimeout()
+        if !dryRun { request = request.fenced() }
         request.file = (descriptor, bytes, { progress.advance(by: $0) })
         let answer: JSONValue
         do { answer = try await client.send(request).json() } catch {

@@ -46,9 +46,6 @@ struct UndoResource: Sendable {
                         Problem(.cannotUndo, "The replaced values do not fit into one transaction.")
                     )
                 }
-                if transaction.operation == .setACL, call.fence != nil {
-                    throw Problem(.badRequest, "A change of an ACL does not support Aviary-Fence.")
-                }
                 return editor.answer(call, isDryRun: isDryRun, reversal.plan)
             }
         }

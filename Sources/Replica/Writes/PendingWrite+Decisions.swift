@@ -26,13 +26,19 @@ extension PendingWrite {
         among others: inout WritesInFlight
     ) -> Plan {
         if !viewIsFresh, write.comparesACL(in: compiler.tree) { return .readFirst }
+        var fence = caller.fence
+        // No transaction can hold both a check and a change of an ACL, so this node checks the fence.
+        if case .setACL = write, let entry = fence.take() {
+            guard viewIsFresh else { return .readFirst }
+            if compiler.tree.find(entry) == nil { return .end(.refused(.init(.fenceLost))) }
+        }
         guard others.reserveBudget(toList: self, in: compiler.tree, extraBytes: compiler.extraBytes)
         else {
             return .end(.unavailable(.busy))
         }
         let new: RequestCompiler.Compiled
         do throws(RequestCompiler.Refusal) {
-            new = try compiler.compile(write).fenced(by: caller.fence).keyed(
+            new = try compiler.compile(write).fenced(by: fence).keyed(
                 by: caller, write.recordKind)
         } catch {
             return viewIsFresh

@@ -189,7 +189,7 @@ extension ConfirmedChange {
         _ request: @escaping (_ isDryRun: Bool) -> Request
     ) -> Self {
         Self(name: "the changes", approval: approval) { isDryRun in
-            isDryRun ? request(true) : request(false).fenced().once()
+            isDryRun ? request(true) : request(false).once()
         } show: { answer, asJSON in
             let preview = Preview(answer: answer, options: options)
             if !asJSON {
