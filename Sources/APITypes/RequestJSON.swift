@@ -102,7 +102,7 @@ extension JSONObject {
     package func milliseconds(_ name: StaticString, atMostDays days: Int) throws(Problem) -> Int64?
     {
         try value(name, "a duration such as 1h, of at most \(days) days") { value in
-            value.text.flatMap { Duration(parsing: $0) }.flatMap {
+            value.text.flatMap { Duration(lifetime: $0) }.flatMap {
                 $0 <= .seconds(86_400 * days) ? $0.milliseconds : nil
             }
         }

@@ -112,9 +112,24 @@ struct DurationArgument: ExpressibleByArgument {
         guard let value = Duration(parsing: argument), value <= .seconds(86_400 * 365) else {
             return nil
         }
-        if let warning = Duration.missingUnitWarning(about: argument) {
-            printNotice("warning: \(argument) \(warning)")
+        self.value = value
+    }
+
+    var defaultValueDescription: String { "\(value.components.seconds)s" }
+}
+
+/// How long something lives. It needs a unit.
+struct LifetimeArgument: ExpressibleByArgument {
+    let value: Duration
+
+    init(_ value: Duration) { self.value = value }
+
+    init?(argument: String) {
+        guard Duration(lifetime: argument) != nil else {
+            printNotice("this must be a duration with a unit, such as 500ms, 30s or 1h")
+            return nil
         }
+        guard let value = DurationArgument(argument: argument)?.value else { return nil }
         self.value = value
     }
 

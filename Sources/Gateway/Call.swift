@@ -37,8 +37,6 @@ final class Call: Sendable {
     /// When the time is over that the client has allowed. Nil if the client has stated no limit, or
     /// if the request may wait. Each step of the request then has the whole `timeout`.
     private let deadline: Uptime?
-    /// Says that a number without a unit was taken as seconds, and cut to a limit.
-    let durationWarning: String?
     /// For reads: the age of the served state just before it was read; see `StateAge`.
     let age = Mutex<Duration?>(nil)
     let client: any HTTPClientHandle
@@ -92,10 +90,6 @@ final class Call: Sendable {
         let stated = try Call.timeout(headers, query)
         timeout = min(stated ?? context.options.requestTimeout, context.options.requestTimeout)
         deadline = stated != nil && wait == nil ? receivedAt + timeout : nil
-        let isCut = stated ?? .zero > timeout || wait == context.options.maximumWait
-        durationWarning =
-            try isCut
-            ? Call.cappedTimeoutWarning(headers, query: query, options: context.options) : nil
         use =
             session == nil
             ? nil : context.node.sessionUses.begin(session, silence: { client.peerSilence })
@@ -113,17 +107,6 @@ final class Call: Sendable {
             throw Problem(.badRequest, "Request-Timeout must be a duration, such as 2s or 500ms.")
         }
         return stated
-    }
-
-    /// Leaves `Prefer: wait` out, which is in seconds by definition.
-    private static func cappedTimeoutWarning(
-        _ headers: HTTPHeaders, query: Query, options: GatewayOptions
-    ) throws(Problem) -> String? {
-        let timeout =
-            try query.text("timeout") ?? headers["Request-Timeout"].flatMap { String(ascii: $0) }
-        return try ErrorHints.cappedDurationWarning(
-            "wait", query.text("wait"), to: options.maximumWait)
-            ?? ErrorHints.cappedDurationWarning("timeout", timeout, to: options.requestTimeout)
     }
 
     /// Reads `1000ms`, which the clients send with each request, without making a string.

@@ -24,17 +24,6 @@ enum ErrorHints {
         return !isOfQueue || EntryName.isShared(call.path.name) == nil
     }
 
-    /// A warning if a duration without a unit is cut to a limit, because its writer has probably
-    /// meant milliseconds.
-    static func cappedDurationWarning(_ name: String, _ text: String?, to limit: Duration)
-        -> String?
-    {
-        guard let text, let warning = Duration.missingUnitWarning(about: text),
-            let stated = Duration(parsing: text), stated > limit
-        else { return nil }
-        return "\(name) \(warning). It was cut to \(limit.milliseconds) ms."
-    }
-
     /// For `no-route`.
     static func routeHint(_ path: ArraySlice<UInt8>) -> String? {
         let names = path.prefix(64).split(separator: UInt8(ascii: "/")).map {

@@ -43,6 +43,7 @@ extension ConfigurationDraft {
         collectProblem { draft throws(ConfigurationError) in try draft.finishSessions() }
         collectProblem { draft throws(ConfigurationError) in try draft.finishEnsemble() }
         finishClientPort()
+        checkLifetimes()
         checkSecurity()
         collectProblem { draft throws(ConfigurationError) in try draft.checkWebCertificate() }
         collectProblem { draft throws(ConfigurationError) in try draft.checkOwnPorts() }
@@ -67,6 +68,24 @@ extension ConfigurationDraft {
 
     package func error(_ key: String, _ problem: String) -> ConfigurationError {
         ConfigurationError(origin: origins[key], key: key, problem: problem)
+    }
+
+    /// `history.retention.time=7` would delete the history after 7 seconds.
+    private mutating func checkLifetimes() {
+        for name in ["history.retention.time", "idempotency.retention", "http.session.max"] {
+            guard let text = configuration.texts[name].map({ TypedValue($0).bare }),
+                Duration(lifetime: text) == nil, let origin = origins[name]
+            else { continue }
+            let problem = error(name, "needs a unit: write \(text)s for seconds, or another one")
+            // `init` and `join` of 0.8 have written such values into a member's file.
+            if configuration.ensemble.isManaged,
+                !["-", "AVIARY_"].contains(where: origin.hasPrefix)
+            {
+                warnings.append("\(problem)")
+            } else {
+                problems.append(problem)
+            }
+        }
     }
 
     private mutating func finishSessions() throws(ConfigurationError) {

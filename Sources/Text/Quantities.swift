@@ -22,10 +22,11 @@ extension Duration {
         self = .milliseconds(total)
     }
 
-    /// A warning if a valid duration has no unit, because its writer may have meant another one.
-    package static func missingUnitWarning(about text: String) -> String? {
-        guard let seconds = Double(text), seconds > 0 else { return nil }
-        return "has no unit, so it means \(text) seconds; write \(text)s, or another unit"
+    /// Like `init(parsing:)`, for how long something lives. That needs a unit, because many programs mean
+    /// milliseconds by a number, and a dead client would then keep its lock a thousand times too long.
+    package init?(lifetime text: some StringProtocol) {
+        self.init(parsing: text)
+        guard self == .zero || text.contains(where: \.isLetter) else { return nil }
     }
 
     /// 10^11 days. A time can be added to it without an overflow.

@@ -10,7 +10,7 @@ struct SupervisionOptions: ParsableArguments {
         help: .init(
             "If this process or its network fails, the others wait about this long.",
             valueName: "duration"))
-    var sessionTimeout = DurationArgument(.seconds(20))
+    var sessionTimeout = LifetimeArgument(.seconds(20))
 
     @Argument(parsing: .postTerminator, help: "The command, after --.")
     var command: [String] = []
@@ -35,8 +35,8 @@ struct LockCommand: ClientCommand {
         discussion: """
             Waits for the lock, runs COMMAND, releases the lock, and exits with COMMAND's exit \
             status. If the lock may be lost, COMMAND gets SIGTERM, and then SIGKILL, before another \
-            client can get the lock; the exit status is then 76. Inside COMMAND, `aviary set`, \
-            `create`, `rm`, `apply` and `undo` fail when the lock is lost (AVIARY_FENCE). \
+            client can get the lock; the exit status is then 76. Inside COMMAND, commands such as \
+            `aviary set` and `import` fail when the lock is lost (AVIARY_FENCE). \
             AVIARY_LOCK_ZXID is larger for each \
             new holder, so other systems can refuse an earlier one.
 
@@ -55,7 +55,7 @@ struct LockCommand: ClientCommand {
         help: .init(
             "Start COMMAND at most once in each period, such as each hour of UTC. Otherwise exit with 0.",
             valueName: "duration"))
-    var oncePer: DurationArgument?
+    var oncePer: LifetimeArgument?
     @OptionGroup var entry: NameOptions
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions

@@ -194,6 +194,17 @@ package struct Query: Sendable {
         return Int32(version)
     }
 
+    /// How long something lives.
+    package func lifetime(_ name: String) throws(Problem) -> Duration? {
+        guard !isEmpty, let text = try text(name) else { return nil }
+        guard let duration = Duration(lifetime: text) else {
+            throw Problem(
+                .badParameter,
+                "The parameter \(name) must be a duration with a unit, such as 500ms, 30s or 7d.")
+        }
+        return duration
+    }
+
     package func duration(_ name: String) throws(Problem) -> Duration? {
         guard !isEmpty, let text = try text(name) else { return nil }
         guard let duration = Duration(parsing: text) else {

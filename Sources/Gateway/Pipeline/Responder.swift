@@ -182,7 +182,6 @@ final class Responder: Sendable {
                 response.headers.add("Aviary-Warning", ErrorHints.waitWithoutTag)
             }
         }
-        if let warning = call.durationWarning { response.headers.add("Aviary-Warning", warning) }
         if case .dropped = call.message {
             response.headers.add("Aviary-Warning", WriteMessage.warning)
         }

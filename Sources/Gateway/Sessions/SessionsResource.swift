@@ -20,19 +20,19 @@ struct SessionsResource: Sendable {
         guard !call.query.contains("timeout") else {
             throw Problem(.badParameter, "The timeout of a session belongs in the body.")
         }
-        let (timeout, warning) = try sessionTimeout(call.request.body)
+        let timeout = try sessionTimeout(call.request.body)
         let timeoutMs = Int32(clamping: timeout.milliseconds)
         if !node.served.secrets.isEmpty {
-            return try openSession(timeoutMs, call, warning: warning)
+            return try openSession(timeoutMs, call)
         }
         // Wait for the key that signs session tokens. The first Aviary node of the ensemble creates
         // it, shortly after an election.
         return .when({ !node.served.secrets.isEmpty }) { () throws(Problem) in
-            try self.openSession(timeoutMs, call, warning: warning)
+            try self.openSession(timeoutMs, call)
         }
     }
 
-    private func openSession(_ timeoutMs: Int32, _ call: Call, warning: String?) throws(Problem)
+    private func openSession(_ timeoutMs: Int32, _ call: Call) throws(Problem)
         -> Reply
     {
         let key = try node.sessionKey()
@@ -49,27 +49,21 @@ struct SessionsResource: Sendable {
                 json.member("timeoutMs", timeoutMs)
             }
             response.headers.add("Location", "/v1/sessions/\(id)")
-            if let warning { response.headers.add("Aviary-Warning", warning) }
             return .now(response)
         }
     }
 
     /// The timeout that the client wants, limited to the configured bounds. The default is
     /// `maxSessionTimeout`.
-    private func sessionTimeout(_ body: [UInt8]) throws(Problem) -> (Duration, warning: String?) {
+    private func sessionTimeout(_ body: [UInt8]) throws(Problem) -> Duration {
         let usual = min(
             context.options.sessionTimeout.upperBound, context.options.maxSessionTimeout)
         let form = #"The body must be {"timeout":"30s"}."#
         let options = try JSONObject(options: body, ["timeout"], else: form)
-        let wanted = try options.duration("timeout")
+        let wanted = try options.lifetime("timeout")
         let isCrowded = node.served.read { $0.sessionCount } >= Self.maxLongSessions
         let limited = min(wanted ?? usual, isCrowded ? usual : context.options.maxSessionTimeout)
-        let granted = max(limited, context.options.sessionTimeout.lowerBound)
-        return (
-            granted,
-            ErrorHints.cappedDurationWarning(
-                "timeout", options["timeout"]?.durationText, to: granted)
-        )
+        return max(limited, context.options.sessionTimeout.lowerBound)
     }
 
     /// While the ensemble has this many sessions, new ones get at most `maxSessionTimeout`.

@@ -17,7 +17,7 @@ extension Call {
         _ body: ZnodeBody, sequential: Bool = false
     ) throws(Problem) -> CreateOptions? {
         let mode = try query.choice("mode", RequestedMode.self)
-        let ttl = try query.duration("ttl")
+        let ttl = try query.lifetime("ttl")
         guard mode == nil || body.mode == nil, ttl == nil || body.ttl == nil else {
             throw Problem(.badRequest, "mode and ttl must not be in both query and envelope.")
         }

@@ -140,7 +140,7 @@ struct TransactionRequest: Sendable {
             // A number is appended to the name, so the new znode is beside `path`.
             if sequential { try call.credentials.require(.write, at: path.parent ?? .root) }
             let mode = try call.mode(
-                object.mode(), ttl: object.duration("ttl"), sequential: sequential)
+                object.mode(), ttl: object.lifetime("ttl"), sequential: sequential)
             let data = try object.data() ?? []
             let acl = try object["acl"].map(ACL.parseList)
             try ZnodeSize.check(path, data: data, acl: acl, extra: call.context.options.extraBytes)

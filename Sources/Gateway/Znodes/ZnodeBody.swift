@@ -39,7 +39,7 @@ package struct ZnodeBody: Equatable, Sendable {
         data = try object.data() ?? []
         acl = try object["acl"].map(ACL.parseList)
         mode = try object.mode()
-        ttl = try object.duration("ttl")
+        ttl = try object.lifetime("ttl")
     }
 
     /// The largest size of a JSON body, in bytes.
@@ -89,18 +89,13 @@ extension JSONObject {
         return mode
     }
 
-    /// A duration as text, or a number of seconds.
-    package func duration(_ name: StaticString) throws(Problem) -> Duration? {
+    /// How long something lives.
+    package func lifetime(_ name: StaticString) throws(Problem) -> Duration? {
         guard let value = self[name] else { return nil }
-        let text = value.durationText
-        if let duration = text.flatMap({ Duration(parsing: $0) }) { return duration }
-        throw Problem(.badRequest, "\(name) must be a duration, such as 30s, 500ms or 5m.")
+        if let duration = value.text.flatMap({ Duration(lifetime: $0) }) { return duration }
+        throw Problem(
+            .badRequest, #"\#(name) must be a duration with a unit, such as "30s" or "500ms"."#)
     }
-}
-
-extension JSONValue {
-    /// A duration is a string, or a number of seconds.
-    var durationText: String? { text ?? integer.map { String($0) } }
 }
 
 extension ACL {

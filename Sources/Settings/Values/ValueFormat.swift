@@ -14,10 +14,6 @@ package struct ValueFormat<Value>: Sendable {
 
     var isList: Bool { allowed.hasSuffix("separated by commas") }
 
-    fileprivate var warningWithoutUnit: Self {
-        Self(allowed: allowed, read: read, warning: { Duration.missingUnitWarning(about: $0) })
-    }
-
     /// Also accepts a text that ends with a unit, which `count` converts to this format's number.
     fileprivate func orWithUnit(_ count: @escaping @Sendable (String) -> Int?) -> Self {
         ValueFormat(allowed: allowed) { text in
@@ -104,7 +100,7 @@ extension ValueFormat where Value == Duration? {
                 limit <= .seconds(60)
             else { return nil }
             return limit
-        }.warningWithoutUnit
+        }
     }
 }
 
@@ -118,14 +114,14 @@ extension ValueFormat where Value == Duration {
     static var duration: Self {
         ValueFormat(allowed: "a duration such as 500ms, 30s, 5m, 2h or 7d") { text in
             Duration(parsing: text).flatMap { $0 > .zero ? $0 : nil }
-        }.warningWithoutUnit
+        }
     }
 
     /// The time between two runs of a repeated task, at least 1 s.
     static var interval: Self {
         ValueFormat(allowed: "a duration of at least 1s, such as 30m, 6h or 1d") { text in
             duration.read(text).flatMap { $0 >= .seconds(1) ? $0 : nil }
-        }.warningWithoutUnit
+        }
     }
 
     static func milliseconds(atLeast minimum: Int) -> Self {

@@ -100,7 +100,7 @@ struct AccessCommand: AsyncParsableCommand {
             }
             if overlap != nil, !replace { throw ValidationError("--overlap needs --replace.") }
             for text in [expires, overlap].compactMap(\.self)
-            where Duration(parsing: text) == nil || text.last?.isNumber == true {
+            where Duration(lifetime: text) == nil {
                 throw ValidationError("'\(text)' is no duration with a unit, such as 12h or 90d.")
             }
         }
@@ -210,7 +210,7 @@ struct AccessCommand: AsyncParsableCommand {
                         """
                     asJSON ? printNotice(text) : output(line: text)
                     return true
-                })
+                }, isFenced: false)
             guard
                 let done = try await change.confirmAndApply(
                     .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)?.json()

@@ -19,7 +19,7 @@ struct InviteCommand: AdministrativeCommand {
 
     @Option(
         help: .init("For how long the invitation is valid (default: 1h).", valueName: "duration"))
-    var expires: DurationArgument?
+    var expires: LifetimeArgument?
     @Option(
         help: .init(
             "End this invitation instead. `aviary access list` shows the open ones.",
