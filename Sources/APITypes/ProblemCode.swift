@@ -226,8 +226,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let uriTooLong = ProblemCode(
         "uri-too-long", 414, "Request target too long", "A request target has at most 16 KiB.")
     package static let unsupportedEncoding = ProblemCode(
-        "unsupported-encoding", 415, "Content-Encoding not supported",
-        "Bodies are stored as they are. Send them without Content-Encoding.")
+        "unsupported-encoding", 415, "Encoding not supported",
+        "Bodies are stored as they are. Send them without Content-Encoding, and not as a form.")
     package static let expectationFailed = ProblemCode(
         "expectation-failed", 417, "Expectation not supported",
         "The only supported expectation is 100-continue.")

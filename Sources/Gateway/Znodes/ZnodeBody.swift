@@ -45,18 +45,26 @@ package struct ZnodeBody: Equatable, Sendable {
     /// The largest size of a JSON body, in bytes.
     package static let maxJSONBytes = 4 << 20
 
-    /// Refuses a body that is compressed, or that is only a part of a value.
+    /// Refuses a body that is compressed, a form, or only a part of a value.
     package static func checkEncoding(_ headers: HTTPHeaders) throws(Problem) {
         if headers.contains("Content-Encoding") { throw Problem(.unsupportedEncoding) }
+        if isSame(mediaType(headers["Content-Type"]), as: "multipart/form-data") {
+            throw Problem(
+                .unsupportedEncoding,
+                "This is a form, whose boundaries would be stored too. Send the value itself: with curl, use --data-binary in place of -F."
+            )
+        }
         if headers.contains("Content-Range") {
             throw Problem(.badRequest, "A value must be sent as a whole, without Content-Range.")
         }
     }
 
     static func isEnvelope(_ contentType: ArraySlice<UInt8>?) -> Bool {
-        guard let contentType else { return false }
-        let type = contentType.prefix { $0 != UInt8(ascii: ";") }
-        return isSame(trimmed(type), as: envelopeType)
+        isSame(mediaType(contentType), as: envelopeType)
+    }
+
+    private static func mediaType(_ contentType: ArraySlice<UInt8>?) -> ArraySlice<UInt8> {
+        contentType.map { trimmed($0.prefix { $0 != UInt8(ascii: ";") }) } ?? []
     }
 }
 
