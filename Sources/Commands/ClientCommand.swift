@@ -163,7 +163,10 @@ struct PathArgument: ExpressibleByArgument {
         let prefix = slash.map { String(typed[$0...].dropFirst()) } ?? typed
         let request = Request(
             .GET, "/v1/children", PathArgument(argument: parent)?.path,
-            ["prefix": prefix.isEmpty ? nil : prefix, "include": "stat", "consistency": "local"])
+            [
+                "prefix": prefix.isEmpty ? nil : prefix, "include": "stat", "limit": "1000",
+                "consistency": "local",
+            ])
         // A shell cannot show errors while it completes a word.
         let page = try? await ConnectionOptions.parse([]).client().send(request, within: .zero)
             .json()

@@ -100,6 +100,7 @@ extension PastReads {
             return found
         } answer: { found throws(Problem) in
             let parent = try self.requireReadable(found.parent, path: path, for: call)
+            try request.requireWhole(path, hasMore: found.page.hasMore)
             let zxid = found.parent.zxid
             let state = ZnodeState(parent.attributes)
             return .now(
@@ -198,6 +199,6 @@ extension ChildrenNames {
     private func isFull(_ page: ArraySlice<[UInt8]>, bytes: Int, _ request: ChildrenRequest) -> Bool
     {
         page.count == request.limit
-            || ChildrenRequest.isFull(bytes: bytes, lastName: page.last?.count ?? 0)
+            || request.isFull(bytes: bytes, lastName: page.last?.count ?? 0)
     }
 }

@@ -47,14 +47,17 @@ struct ChildrenResource: Sendable {
         let state = ZnodeState(parent, in: tree)
         var access = ReadAccess(call.credentials)
         let versions = request.includesAnything ? request.versionSum(below: parent, in: tree) : nil
-        return try Self.childrenResponse(
+        var hasMore = false
+        let response = try Self.childrenResponse(
             of: path, state: state, versions: versions, request: request, condition: condition,
             for: call, zxid: zxid
         ) {
             json in
-            request.write(
+            hasMore = request.write(
                 childrenOf: parent, path, in: tree, mayRead: { access.allows($0) }, to: &json)
         }
+        try request.requireWhole(path, hasMore: hasMore)
+        return response
     }
 
     /// The answer with a page of children, which `page` writes. `state` is the state of the parent.
@@ -80,7 +83,9 @@ struct ChildrenResource: Sendable {
 
 /// The query of a request for a list of children.
 struct ChildrenRequest: Sendable {
-    var limit = 1_000
+    var limit: Int = Document.maxZnodes
+    /// Whether the client has asked for pages. Otherwise the list is whole, or refused.
+    private(set) var isPaged: Bool = false
     var cursor: ChildrenCursor?
     /// Only names that begin with these bytes are listed.
     var prefix: [UInt8] = []
@@ -98,16 +103,31 @@ struct ChildrenRequest: Sendable {
     static let maxPageBytes = 4 * targetPageBytes
 
     /// Whether a page ends early, given its size and the length of its last name.
-    static func isFull(bytes: Int, lastName: Int) -> Bool {
-        bytes >= (lastName <= maxCursorNameBytes ? targetPageBytes : maxPageBytes)
+    func isFull(bytes: Int, lastName: Int) -> Bool {
+        bytes >= (lastName <= Self.maxCursorNameBytes ? pageBytes : Self.maxPageBytes)
     }
 
-    /// Asks for the first page, with names only.
+    private var pageBytes: Int { isPaged ? Self.targetPageBytes : Document.maxBytes }
+
+    /// Refuses the first part of a list, unless the client has asked for pages.
+    func requireWhole(_ path: ZnodePath, hasMore: Bool) throws(Problem) {
+        guard hasMore, !isPaged else { return }
+        throw Problem(
+            .tooLarge,
+            """
+            This list has more than 20,000 children or 16 MiB. Read it in pages from /v1/children, \
+            with limit and then cursor.
+            """, path: path)
+    }
+
+    /// Asks for all names.
     init() {}
 
     init(_ query: Query, hidesProtected: Bool = false) throws(Problem) {
         self.hidesProtected = hidesProtected
-        limit = Int(try query.integer("limit", in: 1...ChildrenRequest.maxPageSize) ?? 1_000)
+        if let stated = try query.integer("limit", in: 1...ChildrenRequest.maxPageSize) {
+            (limit, isPaged) = (Int(stated), true)
+        }
         if let text = try query.text("cursor") { cursor = try ChildrenCursor(parsing: text) }
         prefix = Array(try query.text("prefix", isASCII: false)?.utf8 ?? "".utf8)
         for part in (try query.text("include") ?? "").split(separator: ",") {
@@ -156,7 +176,7 @@ struct ChildrenRequest: Sendable {
     }
 
     /// A page ends early when it has this many bytes of data. Nil for a page without data.
-    var dataLimit: Int? { includesData ? ChildrenRequest.targetPageBytes : nil }
+    var dataLimit: Int? { includesData ? pageBytes : nil }
 
     /// Writes a page of children as members of a JSON object.
     ///
@@ -167,10 +187,11 @@ struct ChildrenRequest: Sendable {
     ///     locked.
     ///   - mayRead: Whether the client is allowed to read a znode with this ACL.
     ///   - json: The writer. The caller begins and ends the JSON object.
+    /// - Returns: Whether there are more children.
     func write(
         childrenOf parent: ZnodeID, _ path: ZnodePath, in tree: DataTree,
         mayRead: ([ACL]) -> Bool, to json: inout JSONWriter
-    ) {
+    ) -> Bool {
         json.member("path", path)
         let start = json.bytes.count
         var count = 0
@@ -181,7 +202,7 @@ struct ChildrenRequest: Sendable {
                 guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
                 if hidesProtected, tree.acl(of: child).protects { return true }
                 let size = json.bytes.count - start
-                if count >= limit || size >= Self.targetPageBytes, let last,
+                if count >= limit || size >= pageBytes, let last,
                     mayEndPage(last, in: tree) || size >= Self.maxPageBytes
                 {
                     next = ChildrenCursor(zxid: tree.lastApplied, name: tree.name(of: last))
@@ -202,6 +223,7 @@ struct ChildrenRequest: Sendable {
         }
         json.member("next", utf8: next?.text)
         json.member("stat", ZnodeState(parent, in: tree))
+        return next != nil
     }
 
     /// Writes a page of children from an earlier state.

@@ -96,6 +96,21 @@ struct MultiReads: Sendable {
         return response
     }
 
+    /// A result's status comes before its list, so the size must be known in advance.
+    private func requireWholeList(of folder: ZnodeID, _ path: ZnodePath, in tree: DataTree)
+        throws(Problem)
+    {
+        var (count, bytes) = (0, 0)
+        var fits: Bool { count <= Document.maxZnodes && bytes < Document.maxBytes }
+        tree.forEachChild(of: folder) { child in
+            count += 1
+            // JSON may escape each byte of a name.
+            bytes += 3 + 2 * tree.withName(of: child) { $0.count }
+            return fits
+        }
+        try ChildrenRequest().requireWhole(path, hasMore: !fits)
+    }
+
     private func perform(
         _ operation: ReadOperation, in tree: DataTree, access: inout ReadAccess,
         json: inout JSONWriter
@@ -107,10 +122,12 @@ struct MultiReads: Sendable {
             if SystemPath.isPrivate(path) { throw Problem(.forbidden) }
             let acl = tree.acl(of: znode)
             guard access.allows(acl) else { throw Problem(access.refusal(by: acl, path)) }
+            if operation.listsChildren { try requireWholeList(of: znode, path, in: tree) }
             json.member("status", 200)
             if operation.listsChildren {
-                ChildrenRequest().write(
+                let hasMore = ChildrenRequest().write(
                     childrenOf: znode, path, in: tree, mayRead: { access.allows($0) }, to: &json)
+                assert(!hasMore, "the size was checked")
             } else {
                 json.member("path", path)
                 json.data(tree.data(of: znode) ?? [])
