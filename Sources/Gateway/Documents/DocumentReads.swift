@@ -40,10 +40,10 @@ struct DocumentReads: Sendable {
                 || !call.headers.acceptsGzip || condition.verdict(current: known.tag) != .serve
         }
         return try freshness.readOrWait(
-            call, kind: "document", interests: [Interest(path, scope: .subtree)], isShort: isShort
+            call, kind: "document", interests: [Interest(path, scope: .subtree)],
+            knowsAbsence: condition.knowsAbsence, isShort: isShort
         ) { trigger throws(Problem) in
             let found = cache.cachedOrRendered(key)
-            if found.rendering == nil, condition.knowsAbsence, !trigger.isLast { return nil }
             return trigger.resultIfModified(
                 try answer(
                     found.rendering, zxid: found.zxid, patch: cache.patch(from: base, to: found),

@@ -93,7 +93,9 @@ struct LocksResource: Sendable {
         // The first interest covers new and deleted entries. The second one covers changes of an
         // entry's value, such as a leader's address.
         let interests = [Interest(path), Interest(path, scope: .children, kinds: .dataChanged)]
-        return try freshness.readOrWait(call, kind: kind.rawValue, interests: interests) {
+        return try freshness.readOrWait(
+            call, kind: kind.rawValue, interests: interests, knowsAbsence: condition.knowsAbsence
+        ) {
             !node.hasManyChildren(path, includingValues: true)
         } attempt: { trigger throws(Problem) in
             let (response, ownEntry) = try self.queueResponse(
@@ -166,7 +168,9 @@ struct LocksResource: Sendable {
         // values, and the served tree must not be locked for so long.
         let tree = node.served.view()
         let zxid = tree.lastApplied
-        guard let znode = tree.find(path) else { throw Problem(.noNode, path: path, zxid: zxid) }
+        guard let znode = tree.find(path) else {
+            throw Problem(.noNode, path: path, zxid: zxid, etag: .missing)
+        }
         try call.credentials.check(.read, on: path, tree.acl(of: znode))
         let state = ZnodeState(znode, in: tree)
         var access = ReadAccess(call.credentials)

@@ -169,17 +169,30 @@ final class Freshness: Sendable {
 
     /// Reads the served tree when it is new enough, and lets the request wait for changes.
     ///
-    /// - Parameters: See `whenFresh` and `Reply.answerOrWait`.
+    /// With `knowsAbsence`, a missing znode is no news. See `whenFresh` and `Reply.answerOrWait` for the
+    /// other parameters.
     func readOrWait(
         _ call: Call, kind: String, interests: [Interest], after earliest: Zxid? = nil,
-        isShort: @escaping @Sendable () -> Bool, attempt: @escaping PollAttempt
+        knowsAbsence: Bool = false, isShort: @escaping @Sendable () -> Bool,
+        attempt: @escaping PollAttempt
     ) throws(Problem) -> Reply {
-        try whenFresh(call, after: earliest, isShort: isShort) { () throws(Problem) in
+        let attempt = knowsAbsence ? Self.waitingWhileMissing(attempt) : attempt
+        return try whenFresh(call, after: earliest, isShort: isShort) { () throws(Problem) in
             try self.poll(
                 call,
                 LongPoll.Plan(
                     kind: kind, interests: interests, pollOptions: .init(isShort: isShort),
                     attempt: attempt))
+        }
+    }
+
+    private static func waitingWhileMissing(_ attempt: @escaping PollAttempt) -> PollAttempt {
+        { trigger throws(Problem) in
+            do throws(Problem) {
+                return try attempt(trigger)
+            } catch  where error.etag == .missing && !trigger.isLast {
+                return nil
+            }
         }
     }
 

@@ -17,7 +17,9 @@ struct ACLResource: Sendable {
         let path = call.path
         let condition = try ReadCondition(headers: call.headers)
         let interest = Interest(path, scope: .node, kinds: [.created, .deleted, .aclChanged])
-        return try freshness.readOrWait(call, kind: "acl", interests: [interest]) {
+        return try freshness.readOrWait(
+            call, kind: "acl", interests: [interest], knowsAbsence: condition.knowsAbsence
+        ) {
             node.served.read { $0.acl(of: path)?.count ?? 0 } <= InlineWork.znodes
         } attempt: { trigger throws(Problem) in
             trigger.resultIfModified(try self.aclResponse(of: path, condition, call))
@@ -31,7 +33,9 @@ struct ACLResource: Sendable {
             let found = tree.find(path).map { (ZnodeState($0, in: tree), tree.acl(of: $0)) }
             return (found, tree.lastApplied)
         }
-        guard let (state, acl) = found else { throw Problem(.noNode, path: path, zxid: zxid) }
+        guard let (state, acl) = found else {
+            throw Problem(.noNode, path: path, zxid: zxid, etag: .missing)
+        }
         let isAdmin = AccessPolicy.allows(.admin, to: call.identities, by: acl)
         if !isAdmin { try call.credentials.check(.read, on: path, acl) }
         let tag = state.aclTag

@@ -25,7 +25,8 @@ struct ChildrenResource: Sendable {
         var interests = [Interest(path)]
         if request.includesAnything { interests.append(Interest(path, scope: .children)) }
         return try freshness.readOrWait(
-            call, kind: "children", interests: interests, after: request.cursor?.zxid
+            call, kind: "children", interests: interests, after: request.cursor?.zxid,
+            knowsAbsence: condition.knowsAbsence
         ) {
             !request.includesData && !node.hasManyChildren(path)
         } attempt: { trigger throws(Problem) in
@@ -41,7 +42,7 @@ struct ChildrenResource: Sendable {
         let tree = node.served.view()
         let zxid = tree.lastApplied
         guard let parent = tree.find(path) else {
-            throw Problem(.noNode, path: path, zxid: zxid)
+            throw Problem(.noNode, path: path, zxid: zxid, etag: .missing)
         }
         try call.credentials.check(.read, on: path, tree.acl(of: parent))
         let state = ZnodeState(parent, in: tree)

@@ -48,10 +48,9 @@ final class ZnodeReads: Sendable {
             let kinds: Interest.Kinds = form == .raw ? .all.subtracting(.childrenChanged) : .all
             return try freshness.readOrWait(
                 call, kind: "znode", interests: [Interest(path, scope: .node, kinds: kinds)],
-                isShort: isShort
+                knowsAbsence: condition.knowsAbsence, isShort: isShort
             ) {
                 trigger throws(Problem) in
-                if condition.knowsAbsence, !trigger.isLast, !self.node.exists(path) { return nil }
                 return trigger.resultIfModified(
                     try self.znodeResponse(path, form: form, condition: condition, for: call))
             }
