@@ -6,11 +6,48 @@ package struct EntityTag: Hashable, Sendable {
     /// The text between the quotes.
     package let opaque: [UInt8]
     var isWeak: Bool
+    /// Follows `opaque` after an `@`, unless it is 0; see `named`.
+    private var ensemble: UInt32 = 0
 
     package init(opaque: [UInt8], isWeak: Bool = false) {
         self.opaque = opaque
         self.isWeak = isWeak
     }
+
+    /// A new ensemble repeats the zxids of the one before. So a tag that is made of zxids also names its
+    /// ensemble; see `Lineage.nameInTags`.
+    package func named(_ ensemble: UInt32) -> EntityTag {
+        var tag = self
+        tag.ensemble = ensemble
+        return tag
+    }
+
+    /// The length of a tag without this ensemble's name. Another name stays, so that the tag matches nothing.
+    fileprivate static func length(of text: UnsafeBufferPointer<UInt8>, in ensemble: UInt32) -> Int
+    {
+        let length = text.count - nameBytes
+        guard ensemble != 0, length > 0, text[length] == UInt8(ascii: "@") else {
+            return text.count
+        }
+        let name = UnsafeRawBufferPointer(text).loadUnaligned(
+            fromByteOffset: length + 1, as: UInt64.self)
+        return name.bigEndian == digits(of: ensemble) ? length : text.count
+    }
+
+    private static let nameBytes: Int = 9
+
+    /// Eight hex digits, the first one in the highest byte.
+    private static func digits(of ensemble: UInt32) -> UInt64 {
+        var spread = UInt64(ensemble)
+        spread = (spread | spread << 16) & 0x0000_FFFF_0000_FFFF
+        spread = (spread | spread << 8) & 0x00FF_00FF_00FF_00FF
+        spread = (spread | spread << 4) & 0x0F0F_0F0F_0F0F_0F0F
+        let letters = (spread + 0x0606_0606_0606_0606) >> 4 & 0x0101_0101_0101_0101
+        return spread + 0x3030_3030_3030_3030 + 39 * letters
+    }
+
+    /// The most bytes of `text`.
+    package var maxBytes: Int { opaque.count + Self.nameBytes + 4 }
 
     /// The tag of a znode's plain bytes, and of the answer to a write: `"<mzxid>"`.
     package static func raw(mzxid: Zxid) -> EntityTag {
@@ -35,8 +72,8 @@ package struct EntityTag: Hashable, Sendable {
     }
 
     package static let neverMatches: String = """
-        If-Match has no ETag of this kind of resource, so it can never match. If a proxy changes \
-        ETags, use ?version= instead.
+        If-Match has no ETag of this ensemble and this kind of resource, so it can never match. If a \
+        proxy changes ETags, use ?version= instead.
         """
 
     /// The tag of a znode that does not exist.
@@ -71,12 +108,16 @@ package struct EntityTag: Hashable, Sendable {
     }
 
     /// The tag as it is written in a header field, with quotes.
-    package var text: [UInt8] { [UInt8](reserving: opaque.count + 4, write) }
+    package var text: [UInt8] { [UInt8](reserving: maxBytes, write) }
 
     package func write(to text: inout ByteCursor) {
         if isWeak { text.put("W/") }
         text.put("\"")
         text.put(bytes: opaque)
+        if ensemble != 0 {
+            text.put("@")
+            text.put(bigEndian: Self.digits(of: ensemble))
+        }
         text.put("\"")
     }
 
@@ -135,20 +176,27 @@ package enum EntityTagCondition: Equatable, Sendable {
 
     /// Parses the header fields of a condition.
     ///
-    /// - Parameter values: The values of all `If-Match` fields, or of all `If-None-Match` fields.
+    /// - Parameters:
+    ///   - values: The values of all `If-Match` fields, or of all `If-None-Match` fields.
+    ///   - ensemble: The name that this ensemble gives its tags; see `EntityTag.named`.
     /// - Returns: The condition; nil if `values` is empty.
     /// - Throws: `bad-request` if the value is neither `*` nor a list of entity tags. A malformed
     ///   condition is never ignored.
-    @inline(__always) package static func parse(_ values: [ArraySlice<UInt8>]) throws(Problem)
+    @inline(__always) package static func parse(
+        _ values: [ArraySlice<UInt8>], in ensemble: UInt32 = 0
+    ) throws(Problem)
         -> EntityTagCondition?
     {
-        values.isEmpty ? nil : try parseList(values)
+        values.isEmpty ? nil : try parseList(values, in: ensemble)
     }
 
-    private static func parseList(_ values: [ArraySlice<UInt8>]) throws(Problem)
+    private static func parseList(_ values: [ArraySlice<UInt8>], in ensemble: UInt32)
+        throws(Problem)
         -> EntityTagCondition
     {
-        if values.count == 1, let tag = values[0].withUnsafeBufferPointer(parseUnmodifiedTag) {
+        if values.count == 1,
+            let tag = values[0].withUnsafeBufferPointer({ parseUnmodifiedTag($0, in: ensemble) })
+        {
             return .tags([tag])
         }
         let text = Array(values.joined(separator: ",".utf8))
@@ -160,7 +208,9 @@ package enum EntityTagCondition: Equatable, Sendable {
                 index += 1
             }
             if index == text.count { break }
-            tags.append(try parseTag(in: text, at: &index))
+            let opaque = try parseTag(in: text, at: &index).opaque
+            let length = opaque.withUnsafeBufferPointer { EntityTag.length(of: $0, in: ensemble) }
+            tags.append(EntityTag(opaque: Array(opaque[..<length])))
             let rest = text[index...].drop { $0 == 0x20 || $0 == 0x09 }
             guard rest.isEmpty || rest.first == UInt8(ascii: ",") else { throw malformed }
         }
@@ -169,11 +219,15 @@ package enum EntityTagCondition: Equatable, Sendable {
     }
 
     /// One tag that no proxy has changed, as polls send it. Quotes, commas and dashes come before the dot.
-    private static func parseUnmodifiedTag(_ text: UnsafeBufferPointer<UInt8>) -> EntityTag? {
+    private static func parseUnmodifiedTag(_ text: UnsafeBufferPointer<UInt8>, in ensemble: UInt32)
+        -> EntityTag?
+    {
         guard text.count > 2, text.first == UInt8(ascii: "\""), text.last == text.first else {
             return nil
         }
-        let opaque = UnsafeBufferPointer(rebasing: text.dropFirst().dropLast())
+        let named = UnsafeBufferPointer(rebasing: text.dropFirst().dropLast())
+        let opaque = UnsafeBufferPointer(
+            rebasing: named[..<EntityTag.length(of: named, in: ensemble)])
         return opaque.allSatisfy { UInt8(ascii: ".")...UInt8(ascii: "z") ~= $0 }
             ? EntityTag(opaque: Array(opaque)) : nil
     }

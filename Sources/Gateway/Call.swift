@@ -135,6 +135,8 @@ final class Call: Sendable {
     var method: HTTPMethod { request.head.method }
     var query: Query { match.query }
     var headers: HTTPHeaders { request.head.headers }
+    /// See `EntityTag.named`.
+    var ensemble: UInt32 { context.node.served.nameInTags }
     var identities: [Identity] { credentials.identities }
     /// What the replica must know about the client for a write.
     var caller: Caller {

@@ -11,10 +11,19 @@ package final class ServedTree: Sendable {
 
     private let secretDeleted = Atomic(false)
     private let accessChanges = Atomic(0)
+    private let knownNameInTags: Atomic<UInt32> = Atomic(0)
     private let seals = SubtreeSeals()
 
     package init(_ tree: DataTree) {
         self.tree = Mutex(tree)
+        loadNameInTags(from: tree)
+    }
+
+    /// See `Lineage.nameInTags`. Most requests read it, without a lock.
+    package var nameInTags: UInt32 { knownNameInTags.load(ordering: .acquiring) }
+
+    private func loadNameInTags(from tree: borrowing DataTree) {
+        knownNameInTags.store(Lineage(in: tree)?.nameInTags ?? 0, ordering: .releasing)
     }
 
     /// The name of the ensemble's history; nil if no Aviary node has taken part in the ensemble
@@ -94,6 +103,7 @@ package final class ServedTree: Sendable {
             let result = tree.apply(record, afterStep: afterStep)
             seals.breakSeals(around: result.changes)
             if result.hasChanged(SystemPath.access) { accessChanges.add(1, ordering: .releasing) }
+            if result.hasChanged(SystemPath.lineage) { loadNameInTags(from: tree) }
             return result
         }
     }
@@ -103,6 +113,7 @@ package final class ServedTree: Sendable {
         tree.withLock { tree in
             seals.breakAll()
             accessChanges.add(1, ordering: .releasing)
+            defer { loadNameInTags(from: tree) }
             return body(&tree)
         }
     }

@@ -26,7 +26,8 @@ package enum SystemZnodes {
         let secret = (0..<ServedTree.secretBytes).map { _ in
             UInt8.random(in: .min ... .max, using: &random)
         }
-        let lineage = Lineage(ensemble: .random(in: .min ... .max, using: &random))
+        var lineage = Lineage(ensemble: .random(in: .min ... .max, using: &random))
+        lineage.isInTags = true
         let znodes: [(path: ZnodePath, data: [UInt8], acl: [ACL])] = [
             (SystemPath.aviary, [], Self.acl), (SystemPath.nodes, [], Self.acl),
             (SystemPath.secret, secret, [ACL([], .anyone)]),

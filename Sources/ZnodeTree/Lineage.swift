@@ -7,7 +7,7 @@ package import Jute
 ///
 /// The lineage is stored in `/aviary/lineage`, with one line for each entry:
 ///
-///     ensemble 5c6a0be2f5f7d1a3
+///     ensemble 5c6a0be2f5f7d1a3 in-tags
 ///     history 5c6a0be2f5f7d1a3
 ///     discarded 0000000100000007 0010000000000000
 ///     replaced 09d20b1b3a6e4c55
@@ -19,6 +19,9 @@ package struct Lineage: Equatable, Sendable {
     package var ensemble: EnsembleID
     /// The id of the current history. In a new lineage, it is equal to `ensemble`.
     package var history: UInt64
+    /// Whether entity tags name the ensemble. Those of an ensemble that 0.8 has created do not, so that
+    /// its clients' tags stay valid during an upgrade. 0.8 skips the word that says this.
+    package var isInTags: Bool = false
     /// The parts that recoveries have discarded, in order.
     package var discarded: [Branch] = []
     /// Earlier ensembles that an administrator has replaced with this one, in order. A member that
@@ -76,7 +79,7 @@ extension Lineage {
             let words = line.split(separator: " ")
             let numbers = words.dropFirst().compactMap { UInt64($0, radix: 16) }
             switch (words.first, numbers.count) {
-            case ("ensemble", 1): ensemble = numbers[0]
+            case ("ensemble", 1): (ensemble, isInTags) = (numbers[0], words.last == "in-tags")
             case ("history", 1): history = numbers[0]
             case ("replaced", 1): replaced.append(numbers[0])
             // An earlier version of Aviary wrote this line after a restore.
@@ -109,7 +112,8 @@ extension Lineage {
 
     /// The data of `/aviary/lineage`.
     package var data: [UInt8] {
-        var text = "ensemble \(hexadecimal(ensemble))\nhistory \(hexadecimal(history))\n"
+        var text =
+            "ensemble \(hexadecimal(ensemble))\(isInTags ? " in-tags" : "")\nhistory \(hexadecimal(history))\n"
         for branch in discarded { text += "discarded \(branch.fork) \(branch.base)\n" }
         for name in replaced { text += "replaced \(hexadecimal(name))\n" }
         return Array(text.utf8)
@@ -117,6 +121,9 @@ extension Lineage {
 
     /// The names of this ensemble and of those that it has replaced.
     package var family: [String] { ([ensemble] + replaced).map { hexadecimal($0) } }
+
+    /// What entity tags end with; 0 for nothing.
+    package var nameInTags: UInt32 { isInTags ? max(1, UInt32(ensemble >> 32)) : 0 }
 
     /// The ensemble's id as 16 hex digits.
     package var name: String { hexadecimal(ensemble) }

@@ -9,9 +9,11 @@ extension EnsembleClient {
     /// - Returns: Nil if it does not exist.
     /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func get(_ path: String, local: Bool = false) async throws(AviaryError) -> Znode? {
-        try await read(
-            Request(.GET, "znodes", at: path, ["consistency": Request.consistency(isLocal: local)]))?
-            .decoded(as: Znode.self)
+        let answer = try await read(
+            Request(.GET, "znodes", at: path, ["consistency": Request.consistency(isLocal: local)]))
+        var znode = try answer?.decoded(as: Znode.self)
+        znode?.entityTag = answer?.tag
+        return znode
     }
 
     /// Lists the children of a znode.

@@ -21,7 +21,9 @@ public struct Znode: Decodable, Sendable {
     public var bytes: [UInt8] { base64.map(Array.init) ?? Array((text ?? "").utf8) }
 
     /// For `ifMatch`.
-    public var tag: String { "\"\(stat.mzxid)\"" }
+    public var tag: String { entityTag ?? "\"\(stat.mzxid)\"" }
+    /// The `ETag` of the answer, which also names the ensemble. A proxy may have removed it.
+    var entityTag: String?
 }
 
 public struct ZnodeEvent: Decodable, Sendable {

@@ -28,12 +28,14 @@ import { askToWrite } from './message.js'
 
 const missing = '"0"'
 const condition = (/** @type {Version} */ { tag }) => tag === missing ? { 'If-None-Match': '*' } : { 'If-Match': tag }
+/** The tag of the value alone, with the ensemble's name. It stays the same if a child is added. */
+const valueTag = (/** @type {any} */ { stat }, /** @type {string | null} */ tag) => `"${stat.mzxid}${tag?.match(/@[0-9a-f]{8}/)?.[0] ?? ''}"`
 const orMissing = (/** @type {any} */ error) => error.code === 'no-node' ? { text: '', tag: missing } : Promise.reject(error)
 
 /** @param {string} path */
 export async function editValue(path) {
   const target = 'znodes' + escapePath(path)
-  const read = () => request(target).then(({ json }) => ({ ...json, tag: `"${json.stat.mzxid}"` }), orMissing)
+  const read = () => request(target).then(({ json, tag }) => ({ ...json, tag: valueTag(json, tag) }), orMissing)
   const seen = await read()
   const ends = new Set(seen.text?.match(/\r\n?|\n/g))
   // An editor makes all line ends equal.

@@ -51,7 +51,7 @@ export async function typesBetween(path, sides, signal) {
  */
 export async function planEdit(path, present, text) {
   const target = 'znodes' + escapePath(path)
-  const headers = { 'If-Match': `"${present.stat.mzxid}"` }
+  const headers = { 'If-Match': present.tag ?? `"${present.stat.mzxid}"` }
   const saveRaw = () => request(target, { method: 'PUT', body: text, headers })
   if (present.stat.numChildren) return { warning: '', save: saveRaw }
   const folder = await readFolder(parentPath(path))

@@ -73,9 +73,12 @@ struct WatchCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let client = client.withRandomNodeOrder()
         // At the start, an outage ends the command. Later, it does not.
-        var cursor = try await client.currentCursor(for: path.path)
-        if document.isWanted { return try await followDocument(client) }
-        var mustRead = true
+        if document.isWanted {
+            _ = try await client.currentCursor(for: path.path)
+            return try await followDocument(client)
+        }
+        var cursor = try await showCurrentState(client)
+        var mustRead = false
         while true {
             do throws(AviaryError) {
                 if mustRead { cursor = try await showCurrentState(client) }
@@ -110,6 +113,9 @@ struct WatchCommand: ClientCommand {
 
     /// - Returns: The cursor after the state that was shown.
     private func showCurrentState(_ client: EnsembleClient) async throws(AviaryError) -> String {
+        // A new ensemble repeats zxids, so the cursor must name the history.
+        let start = Request(.GET, "/v1/events", nil, ["path": "\(path.path)"])
+        let history = try await client.send(start).json()[cell: "next"].suffix(8)
         let before = try await client.currentCursor(for: path.path)
         var found: [JSONValue] = []
         var zxid: String?
@@ -139,7 +145,7 @@ struct WatchCommand: ClientCommand {
             try await deliver(
                 Array(found.map { ListCommand.line(withValueOf: $0) + "\n" }.joined().utf8))
         }
-        return zxid ?? before
+        return "\((zxid ?? before).prefix(16)).z.\(history)"
     }
 
     /// Shows a znode or an event.

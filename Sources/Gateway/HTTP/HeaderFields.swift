@@ -13,7 +13,7 @@ extension HTTPResponseHeaders {
     }
 
     mutating func add(_ tag: EntityTag) {
-        add("ETag", atMost: tag.opaque.count + 4, tag.write)
+        add("ETag", atMost: tag.maxBytes, tag.write)
     }
 }
 

@@ -83,7 +83,7 @@ struct LocksResource: Sendable {
     /// entry.
     func readQueue(_ kind: LockQueueKind, _ call: Call) throws(Problem) -> Reply {
         let path = call.path
-        let condition = try ReadCondition(headers: call.headers)
+        let condition = try ReadCondition(headers: call.headers, ensemble: call.ensemble)
         if let lock = path.parent, EntryName.isShared(path.name) != nil {
             return try freshness.whenFresh(call, isShort: { !node.hasManyChildren(lock) }) {
                 () throws(Problem) in
@@ -176,6 +176,7 @@ struct LocksResource: Sendable {
         var access = ReadAccess(call.credentials)
         let contention = LockQueue(below: znode, in: tree) { access.allows($0) }
         let tag = EntityTag.contenders(pzxid: state.stat.pzxid, values: contention.valuesHash)
+            .named(call.ensemble)
         let ownEntry = contention.parted.holders.first { $0.stat.ephemeralOwner == call.session }
             .map { path.appending($0.name) }
         if let known = try call.notModifiedResponse(

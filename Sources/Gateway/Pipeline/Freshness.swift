@@ -212,7 +212,8 @@ final class Freshness: Sendable {
             return trigger.isLast ? try plan.attempt(trigger) : nil
         }
         guard wanted.consistency == .local, !node.roleSummary.isOnlyVoter,
-            case .tags(let tags) = try ReadCondition(headers: call.headers).ifNoneMatch
+            case .tags(let tags) = try ReadCondition(headers: call.headers, ensemble: call.ensemble)
+                .ifNoneMatch
         else { return try .answerOrWait(call, guarded) }
         return try pollWithoutGoingBack(call, guarded, from: tags, wait: wait)
     }

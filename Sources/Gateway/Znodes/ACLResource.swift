@@ -15,7 +15,7 @@ struct ACLResource: Sendable {
     /// `GET /v1/acl/{path}`.
     func readACL(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
-        let condition = try ReadCondition(headers: call.headers)
+        let condition = try ReadCondition(headers: call.headers, ensemble: call.ensemble)
         let interest = Interest(path, scope: .node, kinds: [.created, .deleted, .aclChanged])
         return try freshness.readOrWait(
             call, kind: "acl", interests: [interest], knowsAbsence: condition.knowsAbsence
@@ -38,7 +38,7 @@ struct ACLResource: Sendable {
         }
         let isAdmin = AccessPolicy.allows(.admin, to: call.identities, by: acl)
         if !isAdmin { try call.credentials.check(.read, on: path, acl) }
-        let tag = state.aclTag
+        let tag = state.aclTag.named(call.ensemble)
         if let known = try call.notModifiedResponse(
             path, state: state, tag: tag, condition: condition, zxid: zxid)
         {
@@ -73,7 +73,7 @@ struct ACLResource: Sendable {
     ///   malformed condition.
     private func condition(_ call: Call, for current: Stat?) throws(Problem) -> Condition {
         try call.refuseConditions(["If-None-Match"])
-        let match = try EntityTagCondition.parse(call.headers.values("If-Match"))
+        let match = try EntityTagCondition.parse(call.headers.values("If-Match"), in: call.ensemble)
         var condition = Condition.none
         condition.mustExist = match != nil
         condition.version = try call.query.version() ?? -1

@@ -17,7 +17,7 @@ struct ChildrenResource: Sendable {
     func readChildren(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         let request = try ChildrenRequest(call.query, hidesProtected: call.credentials.isAnonymous)
-        let condition = try ReadCondition(headers: call.headers)
+        let condition = try ReadCondition(headers: call.headers, ensemble: call.ensemble)
         if let point = try call.query.zxidOrTime("at", now: node.wallClock) {
             return try past.readChildren(
                 of: path, at: point, request: request, condition: condition, for: call)
@@ -69,7 +69,8 @@ struct ChildrenResource: Sendable {
         condition: ReadCondition, for call: Call, zxid: Zxid, page: (inout JSONWriter) -> Void
     ) throws(Problem) -> HTTPResponse {
         let tag =
-            request.includesAnything ? versions.map(state.childrenTag.including) : state.childrenTag
+            (request.includesAnything
+            ? versions.map(state.childrenTag.including) : state.childrenTag)?.named(call.ensemble)
         if let tag,
             let known = try call.notModifiedResponse(
                 path, state: state, tag: tag, condition: condition, zxid: zxid)

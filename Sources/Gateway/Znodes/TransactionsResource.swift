@@ -189,7 +189,7 @@ struct TransactionRequest: Sendable {
     private func condition(_ object: JSONObject) throws(Problem) -> Condition {
         guard let value = object["ifMatch"] else { return .none }
         guard case .string(let text) = value,
-            let condition = try EntityTagCondition.parse([text[...]])
+            let condition = try EntityTagCondition.parse([text[...]], in: call.ensemble)
         else { throw Problem(.badRequest, "ifMatch must be an entity tag as text, or *.") }
         return Condition(ifMatch: condition)
     }

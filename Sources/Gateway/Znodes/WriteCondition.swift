@@ -8,8 +8,8 @@ extension Condition {
     /// - Source: RFC 9110, section 13.1; `openapi/aviary.yaml`, parameters `ifMatch`, `createOnly`
     ///   and `version`.
     /// - Throws: `bad-request`, `bad-parameter`.
-    package init(headers: HTTPHeaders, query: Query) throws(Problem) {
-        self.init(ifMatch: try EntityTagCondition.parse(headers.values("If-Match")))
+    package init(headers: HTTPHeaders, query: Query, ensemble: UInt32 = 0) throws(Problem) {
+        self.init(ifMatch: try EntityTagCondition.parse(headers.values("If-Match"), in: ensemble))
         version = try query.version() ?? -1
         switch try EntityTagCondition.parse(headers.values("If-None-Match")) {
         case nil: return
@@ -35,9 +35,9 @@ package struct ReadCondition: Equatable, Sendable {
     package var ifMatch: EntityTagCondition?
     package var ifNoneMatch: EntityTagCondition?
 
-    package init(headers: HTTPHeaders) throws(Problem) {
-        ifMatch = try EntityTagCondition.parse(headers.values("If-Match"))
-        ifNoneMatch = try EntityTagCondition.parse(headers.values("If-None-Match"))
+    package init(headers: HTTPHeaders, ensemble: UInt32 = 0) throws(Problem) {
+        ifMatch = try EntityTagCondition.parse(headers.values("If-Match"), in: ensemble)
+        ifNoneMatch = try EntityTagCondition.parse(headers.values("If-None-Match"), in: ensemble)
     }
 
     /// Whether the client has seen that the znode does not exist.

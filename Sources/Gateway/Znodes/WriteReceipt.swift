@@ -141,7 +141,7 @@ extension WriteReceipt {
             return brief.response(to: call)
         }
         let tag = written.map {
-            $0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: zxid)
+            ($0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: zxid)).named(call.ensemble)
         }
         var response = call.json(
             status: status, zxid: zxid, tag: tag,

@@ -66,10 +66,11 @@ private struct WriteRefusals {
             guard let path else { return Problem(.preconditionFailed) }
             // The answer contains the current state if the client is allowed to read it.
             let state = readableState(of: path)
-            let tag = isACL ? state?.aclTag : state?.rawTag
+            let tag = (isACL ? state?.aclTag : state?.rawTag)?.named(call.ensemble)
             var problem = Problem.failedCondition(path, state: state, tag: tag, zxid: refusal.zxid)
             // The header was parsed before the write, so this cannot fail.
-            let stated = try? EntityTagCondition.parse(call.headers.values("If-Match"))
+            let stated = try? EntityTagCondition.parse(
+                call.headers.values("If-Match"), in: call.ensemble)
             if !isACL, Condition(ifMatch: stated).mzxids == [] {
                 problem.detail = EntityTag.neverMatches
             }

@@ -33,7 +33,7 @@ final class ZnodeReads: Sendable {
     func readZnode(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         let form = try Representation(headers: call.headers, query: call.query)
-        let condition = try ReadCondition(headers: call.headers)
+        let condition = try ReadCondition(headers: call.headers, ensemble: call.ensemble)
         if let reply = try tryFastPath(path, form: form, condition: condition, for: call) {
             return reply
         }
@@ -160,7 +160,7 @@ final class ZnodeReads: Sendable {
         _ state: ZnodeState, data: UnsafeBufferPointer<UInt8>, path: ZnodePath,
         form: Representation, condition: ReadCondition, for call: Call, zxid: Zxid
     ) throws(Problem) -> HTTPResponse {
-        let tag = form == .raw ? state.rawTag : state.tag
+        let tag = (form == .raw ? state.rawTag : state.tag).named(call.ensemble)
         if let known = try call.notModifiedResponse(
             path, state: state, tag: tag, condition: condition, zxid: zxid)
         {

@@ -19,7 +19,8 @@ struct ZnodeWrites: Sendable {
     func putZnode(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         try SystemPath.checkWritable(path, by: call)
-        let condition = try Condition(headers: call.headers, query: call.query)
+        let condition = try Condition(
+            headers: call.headers, query: call.query, ensemble: call.ensemble)
         // It has no effect, so that one URL can read and write.
         _ = try call.query.isRaw()
         let body = try ZnodeBody(call.request)
@@ -54,7 +55,8 @@ struct ZnodeWrites: Sendable {
         let path = call.path
         guard !path.isRoot else { throw Problem(.badRequest, "The root cannot be deleted.") }
         try SystemPath.checkWritable(path, by: call)
-        let condition = try Condition(headers: call.headers, query: call.query)
+        let condition = try Condition(
+            headers: call.headers, query: call.query, ensemble: call.ensemble)
         guard !condition.mustBeMissing else {
             throw Problem(.badRequest, "A deletion does not support If-None-Match.")
         }
