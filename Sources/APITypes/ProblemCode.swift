@@ -331,6 +331,21 @@ package final class ProblemCode: Equatable, Sendable {
         A folder cannot have both a value of its own and a note about the types and names of its keys. \
         Put the folder's value into a child.
         """)
+    package static let inUse: ProblemCode = ProblemCode(
+        "in-use", 409, "Znodes are in use",
+        """
+        The import would rewind what programs seem to be using, such as a counter or a queue. Leave \
+        those paths out with except, import at that very path, or decide for it with If-Match.
+        """)
+    package static let openACL: ProblemCode = ProblemCode(
+        "open-acl", 409, "Import would open a znode",
+        """
+        The import would open a protected znode to all clients, or create an open one in a protected \
+        folder. Add acl=inherit to keep the protection, or acl=keep to use the file's ACL.
+        """)
+    package static let mixedQueue: ProblemCode = ProblemCode(
+        "mixed-queue", 409, "Entries of another kind",
+        "The queue has entries with other names, whose clients would not wait for this one.")
     package static let accessNotReplicated = ProblemCode(
         "access-not-replicated", 409, "Access is not replicated",
         "Each node of this ensemble has its own tokens file. `aviary access enable` lets the ensemble keep the tokens."
@@ -375,7 +390,7 @@ extension ProblemCode: CaseIterable {
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, badIssuer,
         needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,
-        badInvitation, hasOwnValue,
+        badInvitation, hasOwnValue, inUse, openACL, mixedQueue,
     ]
 
     package static func named(_ name: String) -> ProblemCode? {

@@ -192,8 +192,8 @@ package struct MatchedRequest: Sendable {
     /// Nil for OPTIONS.
     let operation: Resource.Operation?
     package let target: PathParameter
-    /// The query. `init` refuses unknown and repeated parameters. There is one exception: `path`
-    /// can be repeated if the operation has the trait `severalPaths`.
+    /// The query. `init` refuses unknown and repeated parameters. But `except` can be repeated, and
+    /// so can `path` if the operation has the trait `severalPaths`.
     let query: Query
 
     package var resource: Resource { Resource.all[place] }
@@ -230,7 +230,7 @@ package struct MatchedRequest: Sendable {
         if !query.isEmpty {
             try query.check(
                 known: operation.allParameters,
-                lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
+                lists: operation.traits.contains(.severalPaths) ? ["path"] : ["except"])
         }
         if method != .get, case .path(let path) = target, !path.isRoot,
             head.rawPath.last == UInt8(ascii: "/") || isSame(head.rawPath.suffix(3), as: "%2f")

@@ -159,7 +159,9 @@ extension Resource {
                 traits: [.administrative, .forOwners, .unconditional, .audited]),
             .put(
                 { $0.trees.putTree },
-                parameters: ["onConflict", "prune", "dryRun", "atomic", "parents"],
+                parameters: [
+                    "onConflict", "prune", "dryRun", "atomic", "parents", "except", "acl",
+                ],
                 traits: [.fenced, .uploads, .administrative, .forOwners, .forRescues])),
 
         // MARK: Operation

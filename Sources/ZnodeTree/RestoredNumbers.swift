@@ -9,20 +9,6 @@ extension Identity {
     package static let restorer = Identity(scheme: "aviary", id: "restore")
 }
 
-extension ZnodePath {
-    package var endsWithTenDigits: Bool {
-        bytes.count > 10 && bytes.suffix(10).allSatisfy { 0x30...0x39 ~= $0 }
-    }
-
-    /// The number at the end of a sequential znode's name. Nil from a billion on, because ten such
-    /// digits are more likely a time, and would bring the counter near its end.
-    package var sequenceNumber: Int32? {
-        let digits = bytes.suffix(10)
-        guard digits.first == 0x30, endsWithTenDigits else { return nil }
-        return digits.reduce(0) { $0 * 10 + Int32($1 - 0x30) }
-    }
-}
-
 extension DataTree {
     /// Whether a new sequential sibling of this znode could get a lower number than it has.
     package func exceedsSequenceCounter(_ path: ZnodePath) -> Bool {

@@ -14,6 +14,8 @@ package struct TreeDifference: Sendable {
         package var prunes = true
         /// Subtrees that stay as they are. Their ancestors are neither deleted nor created again.
         package var except: [ZnodePath] = []
+        /// Whether an ACL of the target that is open to all counts as not stated.
+        package var ignoresOpenACLs: Bool = false
 
         package init(replaces: Bool = true, prunes: Bool = true, except: [ZnodePath] = []) {
             self.replaces = replaces
@@ -57,6 +59,8 @@ package struct TreeDifference: Sendable {
     package let path: ZnodePath
     package let currentTree: DataTree
     package let targetTree: DataTree
+    private let ignoresOpenACLs: Bool
+    private let replacesACLs: Bool
     /// Znodes to delete, parents first.
     private var removals: [Entry] = []
     /// Znodes to create or to change, parents first.
@@ -80,6 +84,7 @@ package struct TreeDifference: Sendable {
         self.path = path
         self.currentTree = currentTree
         self.targetTree = targetTree
+        (ignoresOpenACLs, replacesACLs) = (rules.ignoresOpenACLs, rules.replaces)
         var holders = Holders(currentTree, targetTree, rules)
         rules.walk(currentTree, targetTree, at: path).run { pair, parent in
             compare(pair, below: parent, holders: &holders, rules: rules)
@@ -129,7 +134,7 @@ package struct TreeDifference: Sendable {
         }
         let hasSameMode = currentTree.mode(of: current) == targetTree.mode(of: target)
         let hasSameData = hasSameData(current, target)
-        let wantedACL = targetTree.acl(of: target)
+        let wantedACL = statedACL(of: target)
         let hasSameACL = wantedACL.isEmpty || currentTree.acl(of: current) == wantedACL
         guard rules.replaces else {
             return hasSameMode && hasSameData && hasSameACL
@@ -242,12 +247,27 @@ package struct TreeDifference: Sendable {
     }
 
     /// The ACL that a znode gets. If the target has no ACL, an existing znode keeps its ACL, and a
-    /// new znode gets `ACL.open`.
+    /// new znode gets the one that its parent has afterwards.
     package func targetACL(of entry: Entry) -> [ACL] {
-        if let wanted = entry.target.map({ targetTree.acl(of: $0) }), !wanted.isEmpty {
-            return wanted
+        var (current, target) = (entry.current, entry.target)
+        while let znode = target {
+            if case let stated = statedACL(of: znode), !stated.isEmpty,
+                current == nil || znode == entry.target || replacesACLs
+            {
+                return stated
+            }
+            guard current == nil, let parent = targetTree.parent(of: znode),
+                case let folder = targetTree.path(of: parent), folder.isAtOrBelow(path)
+            else { break }
+            (current, target) = (currentTree.find(folder), parent)
         }
-        return entry.current.map { currentTree.acl(of: $0) } ?? ACL.open
+        return currentTree.aclForChild(of: current.map { currentTree.path(of: $0) } ?? path)
+    }
+
+    /// Empty if the target states none.
+    private func statedACL(of target: ZnodeID) -> [ACL] {
+        let acl = targetTree.acl(of: target)
+        return ignoresOpenACLs && acl == ACL.open ? [] : acl
     }
 }
 
@@ -324,5 +344,15 @@ extension Stat {
     /// was written. So a later write of an empty text wins.
     package var isOfEmptiedFolder: Bool {
         dataLength == 0 && (pzxid > mzxid || numChildren > 0 || version == 0 && cversion > 0)
+    }
+}
+
+extension DataTree {
+    /// The ACL that a new znode at any depth below `folder` gets if its client states none: that of the
+    /// nearest znode that exists.
+    package func aclForChild(of folder: ZnodePath) -> [ACL] {
+        let nearest = sequence(first: folder, next: \.parent).lazy.compactMap { self.acl(of: $0) }
+            .first
+        return nearest.flatMap { $0.isEmpty ? nil : $0 } ?? ACL.open
     }
 }

@@ -165,6 +165,16 @@ public struct AviaryRequest: Sendable {
         return request
     }
 
+    /// Adds a parameter once for each value.
+    package func with(parameter name: String, each values: [String]) -> Self {
+        var request = self
+        for value in values {
+            request.target +=
+                "\(request.target.contains("?") ? "&" : "?")\(name)=\(Self.escaped(value.utf8))"
+        }
+        return request
+    }
+
     /// Marks a write that has the same effect if it is sent twice.
     public func repeatable() -> Self {
         var request = self

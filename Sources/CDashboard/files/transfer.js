@@ -1,7 +1,7 @@
 // Creates, copies, moves, downloads and uploads znodes.
 
 import { aclFields } from './acl.js'
-import { request } from './api.js'
+import { hasRole, request } from './api.js'
 import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
@@ -58,6 +58,19 @@ export function askToCreate(parent, proposed) {
   })
 }
 
+/** @param {import('./acl.js').Entry[]} acl */
+const isOpen = acl => acl.some(({ scheme, perms }) => scheme === 'world' && perms.includes('read'))
+
+/**
+ * Looks at the nearest folder that exists. One whose ACL is hidden counts as protected.
+ * @param {string} path
+ * @returns {Promise<boolean>}
+ */
+const isInProtectedFolder = async path => hasRole('read', parentPath(path)) && request('acl' + escapePath(parentPath(path))).then(({ json }) => !isOpen(json), error => {
+  if (error.code === 'no-node') return isInProtectedFolder(parentPath(path))
+  return [401, 403].includes(error.status) || Promise.reject(error)
+})
+
 /** @param {string} from @param {'Copy' | 'Move'} action */
 export const askToCopy = (from, action) => askToWrite({
   title: `${action} ${from}`,
@@ -76,9 +89,11 @@ export const askToCopy = (from, action) => askToWrite({
     if (lasting.length < (action === 'Move' ? lines.length : 1)) throw new Error('An ephemeral znode belongs to its session, and stays where it is.')
     const at = (/** @type {string} */ top, /** @type {any} */ line) => top + line.path.replace(/\/$/, '')
     const valueOf = (/** @type {any} */ { text, base64 }) => base64 ? { base64 } : { text: text ?? '' }
+    const inherits = lasting.some(line => isOpen(line.acl)) && await isInProtectedFolder(to)
+    if (inherits && !confirm(`${to} is in a protected folder, but not all of ${from} is protected. Give the open znodes the ACL of their new folder?`)) return false
     /** @type {object[]} */
     const operations = lasting.map(line => ({
-      op: 'create', path: at(to, line), ...valueOf(line), mode: line.mode, acl: line.acl, parents: line.path === '/', ttl: line.ttlMs && `${line.ttlMs}ms`,
+      op: 'create', path: at(to, line), ...valueOf(line), mode: line.mode, acl: inherits && isOpen(line.acl) ? undefined : line.acl, parents: line.path === '/', ttl: line.ttlMs && `${line.ttlMs}ms`,
     }))
     operations.push(...await entryOperations(from, to, lines[0], action === 'Move'))
     // The transaction fails if a value has changed, or a child was added.

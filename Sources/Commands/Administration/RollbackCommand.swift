@@ -10,8 +10,8 @@ struct RollbackCommand: WritingCommand {
         commandName: "rollback",
         abstract: "Bring a subtree back to an earlier state (owners).",
         discussion: """
-            Shows what would change, and asks. Choose the narrowest path: a rollback also rewinds \
-            counters and queues. If znodes change while you read, it offers to leave them out. A \
+            Shows what would change, and asks. With --yes, it refuses to rewind a counter or a \
+            queue below the path. If znodes change while you read, it offers to leave them out. A \
             rollback is an ordinary write, so another rollback can undo it. Ephemeral znodes are \
             left as they are.
 
@@ -57,12 +57,7 @@ struct RollbackCommand: WritingCommand {
         var skipped = except.map(\.path)
         guard var seen = try await change(to: nil, except: skipped, client).review(flags, client)
         else { return nil }
-        if yes, try !unknownExceptions(in: seen.json()).isEmpty, try seen.json()["inUse"] != nil {
-            throw AviaryError(
-                .usage,
-                "nothing was changed, because --except may be mistyped while other paths look in use. Correct it, or leave out --yes"
-            )
-        }
+        if yes { try refuseSurprises(in: seen.json()) }
         // A time can mean a later zxid by now.
         let moment = try seen.json()["to"]?.string
         if yes, size.inSteps {
@@ -133,6 +128,24 @@ struct RollbackCommand: WritingCommand {
             return nil
         }
         return (paths.sorted(), answer)
+    }
+
+    /// What only a person may accept.
+    private func refuseSurprises(in preview: JSONValue) throws(AviaryError) {
+        if case let unknown = unknownExceptions(in: preview), !unknown.isEmpty {
+            throw AviaryError(
+                .usage,
+                "nothing was changed, because --except \(Self.list(unknown)) may be mistyped. Correct it, or leave out --yes"
+            )
+        }
+        let used = preview[all: "inUse"].compactMap { $0["path"]?.string }.filter {
+            $0 != path.text
+        }
+        guard !used.isEmpty else { return }
+        throw AviaryError(
+            .conflict, code: "in-use",
+            "nothing was changed, because \(shortList(used.map { oneLine(Array($0.utf8)) })) may be in use. Leave them out with --except, name one as the path, or leave out --yes"
+        )
     }
 
     private func unknownExceptions(in preview: JSONValue) -> [ZnodePath] {

@@ -63,20 +63,24 @@ func warn(ofUse answer: JSONValue, advice: String) {
             : "\(sign[cell: "writes"]) writes"
         return "\(sign[cell: "path"]) (\(count))"
     }
-    printNotice(
-        """
-        warning: programs seem to be using \(shortList(named)). An earlier state makes a counter go \
-        back, and a queue repeat or lose jobs. \(advice)
-        """)
+    printNotice("warning: \(rewindingText(of: named)) \(advice)")
+}
+
+func rewindingText(of paths: [String]) -> String {
+    """
+    programs seem to be using \(shortList(paths)). An earlier state makes a counter go back, and a queue \
+    repeat or lose jobs.
+    """
 }
 
 func show(change: JSONValue, asJSON: Bool) {
     if let warning = change["warning"]?.string { printNotice("warning: \(warning)") }
     if asJSON { return output(json: change) }
+    let acls = change["acl"]?.integer ?? 0
     output(
         line: """
             Created \(change[cell: "created"]), changed \(change[cell: "changed"]), deleted \
-            \(change[cell: "deleted"]); zxid \(change[cell: "zxid"]).
+            \(change[cell: "deleted"])\(acls > 0 ? ", set \(acls) ACLs" : ""); zxid \(change[cell: "zxid"]).
             """)
 }
 
@@ -127,6 +131,9 @@ struct ImportCommand: WritingCommand {
         commandName: "import",
         abstract: "Write an export or a snapshot into a subtree (owners).",
         discussion: """
+            If it would rewind a counter or a queue below the path, it asks first, and a script gets \
+            the exit status 65. Leave those out with --except, or name them as the path.
+
               aviary import /app app.ndjson --dry-run
               aviary import /app/config config.ndjson --on-conflict replace --prune
             """)
@@ -135,12 +142,24 @@ struct ImportCommand: WritingCommand {
         case fail, skip, replace
     }
 
+    enum OpenACL: String, CaseIterable, ExpressibleByArgument {
+        case keep, inherit
+    }
+
     @Argument(help: "The top of the subtree.") var path: WrittenPath
     @Argument(
         help: "The file; - for standard input; or a folder with writes that a node has set aside.",
         completion: .file()) var file = "-"
     @Option(help: "What happens to znodes that exist and differ.") var onConflict = Conflict.fail
     @Flag(help: "Delete the znodes that the file does not have.") var prune = false
+    @Option(
+        help: .init(
+            "Leave this znode and all below it as they are. Can be repeated.", valueName: "path"))
+    var except: [WrittenPath] = []
+    @Option(
+        help: "Where znodes are protected: keep the file's open ACLs, or inherit the protection."
+    )
+    var acl: OpenACL?
     @Flag(help: "Create the missing ancestors of the path.") var parents = false
     @Flag(help: "Only show what would change.") var dryRun = false
     @OptionGroup var size: SizeOptions
@@ -149,6 +168,40 @@ struct ImportCommand: WritingCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let answer: JSONValue
+        do {
+            answer = try await send(isConfirmed: false, client)
+        } catch
+            where error.code == "in-use" && isRegularFile && isatty(STDIN_FILENO) == 1
+            && !format.json
+        {
+            printNotice(Self.describe(inUse: error))
+            try await confirm("the import", in: client, question: "Import anyway?", mayAsk: true)
+            answer = try await send(isConfirmed: true, client)
+        } catch {
+            throw explained(error)
+        }
+        guard dryRun else { return show(change: answer, asJSON: format.json) }
+        if format.json { output(json: answer) } else { show(difference: answer, changesACLs: true) }
+        warn(ofUse: answer, advice: "--except leaves a path out.")
+    }
+
+    /// Whether the source can be sent a second time.
+    private var isRegularFile: Bool {
+        var status = stat()
+        return file != "-" && stat(file, &status) == 0
+            && [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
+    }
+
+    private static func describe(inUse refusal: AviaryError) -> String {
+        // The body of a refusal with a code has been parsed before.
+        let paths = (try? refusal.response?.json())?[all: "paths"].compactMap(\.string) ?? []
+        return rewindingText(of: paths.map { oneLine(Array($0.utf8)) })
+    }
+
+    private func send(isConfirmed: Bool, _ client: EnsembleClient) async throws(AviaryError)
+        -> JSONValue
+    {
         let descriptor = try openImportedFile(file)
         var status = stat()
         let isFile = fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
@@ -161,21 +214,28 @@ struct ImportCommand: WritingCommand {
             [
                 "onConflict": onConflict.rawValue, "prune": "\(prune)", "dryRun": "\(dryRun)",
                 "atomic": "\(!size.inSteps)", "parents": parents ? "true" : nil,
+                "acl": acl?.rawValue,
             ]
-        ).withLongTimeout()
+        ).with(parameter: "except", each: except.map(\.text))
+            .with(header: "If-Match", isConfirmed ? "*" : nil).withLongTimeout()
         if !dryRun { request = request.fenced() }
         request.file = (descriptor, bytes, { progress.advance(by: $0) })
-        let answer: JSONValue
-        do { answer = try await client.send(request).json() } catch {
-            throw advice(for: error).map(error.adding) ?? error
+        return try await client.send(request).json()
+    }
+
+    private func explained(_ error: AviaryError) -> AviaryError {
+        switch error.code {
+        case "in-use":
+            AviaryError(
+                .conflict, code: error.code,
+                "nothing was changed: \(Self.describe(inUse: error)) Leave them out with --except, name one as the path, or confirm it at a terminal",
+                outcome: error.outcome)
+        default: advice(for: error).map(error.adding) ?? error
         }
-        progress.end()
-        defer { warn(ofUse: answer, advice: "Import only the subtrees that need it.") }
-        guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }
-        show(difference: answer, changesACLs: true)
     }
 
     private func advice(for error: AviaryError) -> String? {
+        if error.code == "open-acl" { return "The options are --acl inherit and --acl keep." }
         if error.code == "node-exists", onConflict == .fail {
             return
                 "Add --on-conflict replace to overwrite such znodes, or --on-conflict skip to keep them."

@@ -8,7 +8,7 @@ struct ACLOptions: ParsableArguments {
     @Option(
         name: .customLong("acl"),
         help: .init(
-            "An entry of a new znode's ACL; repeat it for more.",
+            "An entry of a new znode's ACL; repeat it for more. The default is the parent's ACL.",
             discussion: """
                 The permissions are letters: create, delete, read, write, admin. auth::cdrwa gives all \
                 of them to your --user or --cert, and x509:CN=web:r lets one certificate read.
@@ -43,24 +43,14 @@ struct ACLOptions: ParsableArguments {
 }
 
 extension ACLOptions {
-    /// Warns if a new znode is less protected than its ACL or its place suggests.
+    /// Warns if a new znode is less protected than its ACL suggests.
     func warnOfFolder(ofNew path: ZnodePath, _ client: EnsembleClient) async {
-        let isOpen = stated.isEmpty
-        for folder in sequence(first: path, next: \.parent).dropFirst().prefix(isOpen ? 4 : 1) {
-            guard !isOpen || folder != .root,
-                let free = await Self.permissionsOfAll(at: folder, client)
-            else { return }
-            if isOpen, !free.contains("read") {
-                return printNotice(
-                    "warning: \(folder) is protected, but the new \(path) is open to all readers. Create a secret with --acl"
-                )
-            }
-            if !isOpen, free.contains("delete") {
-                printNotice(
-                    "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place, and other readers lose the folder's whole document. Create a folder with --acl first"
-                )
-            }
-        }
+        guard !stated.isEmpty, let folder = path.parent, folder != .root,
+            await Self.permissionsOfAll(at: folder, client)?.contains("delete") == true
+        else { return }
+        printNotice(
+            "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place, and other readers lose the folder's whole document. Create a folder with --acl first"
+        )
     }
 
     /// Nil if the ACL cannot be read, which must not fail a write that has worked.

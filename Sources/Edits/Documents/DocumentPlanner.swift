@@ -384,7 +384,7 @@ struct DocumentPlanner {
     /// The ACL of a new child.
     private func inheritedACL(of parent: ZnodeID, for path: ZnodePath) throws(Problem) -> [ACL] {
         if case .ephemeral = tree.mode(of: parent) { throw Problem(.ephemeralParent, path: path) }
-        return tree.acl(of: parent).isEmpty ? ACL.open : tree.acl(of: parent)
+        return tree.aclForChild(of: tree.path(of: parent))
     }
 
     private mutating func path(of name: [UInt8], in parent: ZnodePath) throws(Problem) -> ZnodePath

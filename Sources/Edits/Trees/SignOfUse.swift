@@ -1,3 +1,4 @@
+import JSON
 import Jute
 import ZnodeTree
 
@@ -15,12 +16,13 @@ struct SignOfUse: Equatable {
     let kind: Kind
     let count: Int
 
-    /// People rarely edit one key this often.
-    private static let manyWrites: Int = 10
     private static let maxSigns: Int = 100
 
-    /// The strongest signs in a difference, sorted by path. `moment` is nil for an import.
-    static func all(in difference: TreeDifference, since moment: Zxid?) -> [SignOfUse] {
+    /// The strongest signs in a difference, sorted by path. `moment` is nil for an import, which has
+    /// the time `now` in its place.
+    static func all(in difference: TreeDifference, since moment: Zxid?, now: Int64? = nil)
+        -> [SignOfUse]
+    {
         let tree = difference.currentTree
         var queues: [ZnodePath: Int] = [:]
         var signs: [SignOfUse] = []
@@ -28,8 +30,8 @@ struct SignOfUse: Equatable {
             let path = difference.path(of: entry)
             if path.sequenceNumber != nil, let folder = path.parent, tree.find(folder) != nil {
                 queues[folder, default: 0] += 1
-            } else if case let count = writes(of: entry, in: difference, since: moment),
-                count >= manyWrites, !tree.mayHaveNote(entry.current)
+            } else if case let count = writes(of: entry, in: difference, since: moment, time: now),
+                count >= CounterSign.manyWrites, !tree.mayHaveNote(entry.current)
             {
                 signs.append(SignOfUse(path: path, kind: .writes, count: count))
             }
@@ -39,14 +41,25 @@ struct SignOfUse: Equatable {
         return strongest.sorted { $0.path < $1.path }
     }
 
-    /// All writes of a znode count if the target has no earlier version of the same znode.
+    /// All writes of a znode count if the target has no earlier version of the same znode. For an import,
+    /// that needs a `CounterSign`.
     private static func writes(
-        of entry: TreeDifference.Entry, in difference: TreeDifference, since moment: Zxid?
+        of entry: TreeDifference.Entry, in difference: TreeDifference, since moment: Zxid?,
+        time: Int64?
     ) -> Int {
         guard let now = entry.current.map(difference.currentTree.stat) else { return 0 }
         guard let then = entry.target.map(difference.targetTree.stat),
             moment.map({ now.czxid <= $0 }) ?? (now.czxid == then.czxid)
-        else { return Int(now.version) }
+        else {
+            guard let time else { return Int(now.version) }
+            let path = difference.path(of: entry)
+            let isCounter =
+                CounterSign.isBusy(writes: Int(now.version), ageMs: time - now.ctime)
+                && CounterSign.goesBack(
+                    from: difference.currentTree.value(at: path),
+                    to: entry.target.map { _ in difference.targetTree.value(at: path) })
+            return isCounter ? Int(now.version) : 0
+        }
         return Int(now.version) - Int(then.version)
     }
 }

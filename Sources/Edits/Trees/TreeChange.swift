@@ -34,6 +34,13 @@ package struct TreeChange: Sendable {
     var approved: [EntityTag]?
     /// The largest number of znodes that a dry run lists for each kind of change.
     package var limit: Int
+    /// Whether a znode may become open although it or its folder is protected. Every export states its ACLs,
+    /// so that is usually an accident.
+    package var mayOpen: Bool = true
+    /// For an import: the time, in milliseconds since 1970; see `SignOfUse`.
+    package var now: Int64?
+    /// Whether nobody has seen a preview, or has decided for the change in another way.
+    package var isUnattended: Bool = false
     package var counters: SequenceCounters = SequenceCounters()
 
     package init(
@@ -83,6 +90,7 @@ package struct TreeChange: Sendable {
                 .nodeExists, "The znode exists with another value, mode or ACL.",
                 path: first, members: ["conflicts": conflicts.count + plan.noted.conflicts.count])
         }
+        if isUnattended, !basis.progress.hasBegun { try refuseSurprises(in: plan) }
         if isAtomic, !plan.fits {
             let mayGoInSteps = moment != nil || basis.credentials.role == .admin
             throw basis.tooLargeProblem(
@@ -105,16 +113,40 @@ package struct TreeChange: Sendable {
                 "An owner's import is one transaction, which cannot change an ACL. Use /v1/acl.",
                 path: plan.difference.path(of: entry))
         }
-        // Only pruning gives such an import something to do.
-        if lacksPathInSnapshot, !rules.prunes || basis.tree.find(path) == nil {
+        if moment == nil, target.find(path) == nil {
             throw Problem(.noNode, Self.missingInSnapshot, path: path)
         }
         try checkPlace(plan.difference, basis.credentials)
+        if !mayOpen, !basis.progress.hasBegun { try refuseOpenZnodes(in: plan.difference) }
         return plan
     }
 
-    /// Whether this imports a snapshot that has no znode at `path`. An export always has its top.
-    package var lacksPathInSnapshot: Bool { moment == nil && target.find(path) == nil }
+    private func refuseOpenZnodes(in difference: TreeDifference) throws(Problem) {
+        let tree = difference.currentTree
+        for entry in difference.create {
+            // A folder that the import creates has the protection that its file has chosen.
+            guard case let new = difference.path(of: entry), let folder = new.parent,
+                new == path || tree.find(folder) != nil, tree.aclForChild(of: folder).protects
+            else { continue }
+            if !difference.targetACL(of: entry).protects { throw Problem(.openACL, path: new) }
+        }
+        for entry in difference.acl + difference.change.filter(\.isRecreated)
+        where entry.current.map(tree.acl)?.protects == true
+            && !difference.targetACL(of: entry).protects
+        {
+            throw Problem(.openACL, path: difference.path(of: entry))
+        }
+    }
+
+    private func refuseSurprises(in plan: TreePlan) throws(Problem) {
+        if let unknown = plan.unknownExceptions.first {
+            throw Problem(
+                .badRequest, "This path to leave out exists neither now nor in the file.",
+                path: unknown)
+        }
+        let used = plan.signsOfUse.map(\.path).filter { $0 != path }
+        if let first = used.first { throw Problem(.inUse, path: first, members: ["paths": used]) }
+    }
 
     private static let missingInSnapshot: String = """
         The snapshot has no znode at this path. A snapshot is imported at its own paths, so name the \

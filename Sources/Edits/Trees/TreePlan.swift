@@ -25,6 +25,8 @@ package struct TreePlan: PlannedChange {
     /// The guards of the compared znodes that no step writes. Nil if the one transaction guards the
     /// subtree as a whole.
     private var singleGuards: [TransactionStep]?
+    /// Subtrees that the source of an import lacks, and that its guard can leave out.
+    private var uncompared: [ZnodePath] = []
 
     private var isAtomic: Bool { change.isAtomic }
     private var changesACL: Bool { change.changesACL }
@@ -37,10 +39,14 @@ package struct TreePlan: PlannedChange {
         self.change = change
         noted = try DifferenceWithNotes(change, basis)
         var hash = SHA256()
+        var counters = change.counters
         for index in 0..<stepCount {
             let step = self.step(index)
             let body = step.operation.body
             try TreePlan.check(step.operation, bytes: body.count, basis)
+            if step.effect == .none, let path = step.operation.path {
+                counters.keep(basis.tree.stat(of: path)?.sequenceCounter ?? 0, of: path)
+            }
             size.add(step.operation, bytes: body.count)
             hash.update(Array("\(body.count) \(step.mzxid ?? .zero) ".utf8))
             hash.update(body)
@@ -55,9 +61,14 @@ package struct TreePlan: PlannedChange {
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
         let operations = (0..<stepCount).lazy.map { [self] in step($0).operation }
-        counterPairs = try change.counters.pairs(for: operations, in: basis.tree)
+        counterPairs = try counters.pairs(
+            for: operations, in: basis.tree, except: change.rules.except)
         fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all().write)
-        guard fits, isAtomic, basis.progress.prefersSingleGuards else { return }
+        guard fits, isAtomic, basis.progress.collisions > 0 else { return }
+        if !change.rules.prunes, !difference.change.contains(where: \.isRecreated) {
+            uncompared = WriteGuards.subtrees(notComparedFor: change, in: basis.tree)
+        }
+        guard basis.progress.prefersSingleGuards else { return }
         let written = Set((0..<stepCount).compactMap { step($0).operation.path })
         singleGuards = WriteGuards.checks(ofComparisonFor: change, in: basis.tree, besides: written)
         if singleGuards != nil, !basis.fits(all().write) { singleGuards = nil }
@@ -221,10 +232,15 @@ package struct TreePlan: PlannedChange {
         let missing =
             range.lowerBound == 0
             ? difference.currentTree.missingAncestors(of: difference.path) : []
-        let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
+        let parents = missing.map {
+            TransactionStep(
+                .create(CreateOperation(path: $0, acl: difference.currentTree.aclForChild(of: $0))))
+        }
         var planned = PlannedWrite(
-            write: .transaction(parents + transaction.adding(counterPairs)), steps: range.count)
-        planned.spared = change.rules.except
+            write: .transaction(
+                parents + transaction.adding(counterPairs, isLast: range.upperBound == stepCount)),
+            steps: range.count)
+        planned.spared = change.rules.except + uncompared
         planned.counts.created = steps.count { $0.effect == .created }
         planned.counts.changed = steps.count { $0.effect == .changed }
         planned.counts.deleted = steps.count { $0.effect == .deleted }

@@ -102,16 +102,24 @@ package struct TreePreview {
 }
 
 extension TreePlan {
+    /// The paths to leave out that neither tree has. They are probably typing errors.
+    var unknownExceptions: [ZnodePath] {
+        change.rules.except.filter {
+            difference.currentTree.find($0) == nil && difference.targetTree.find($0) == nil
+        }
+    }
+
+    var signsOfUse: [SignOfUse] {
+        SignOfUse.all(in: difference, since: change.moment, now: change.now)
+    }
+
     /// Writes what both a dry run and the change itself report: the paths that are left out, and
     /// those that look in use.
     package func writeRemarks(to json: inout JSONWriter) {
         if !change.rules.except.isEmpty { json.member("except", change.rules.except) }
-        // This may be a typing error, but also a key that comes and goes. So it is no refusal.
-        let unknown = change.rules.except.filter {
-            difference.currentTree.find($0) == nil && difference.targetTree.find($0) == nil
-        }
+        let unknown = unknownExceptions
         if !unknown.isEmpty { json.member("exceptNotFound", unknown) }
-        let signs = SignOfUse.all(in: difference, since: change.moment)
+        let signs = signsOfUse
         if signs.isEmpty { return }
         json.objects("inUse", elements: signs) { json, sign in
             json.member("path", sign.path)

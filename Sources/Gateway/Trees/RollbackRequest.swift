@@ -55,13 +55,24 @@ struct RollbackRequest: Sendable {
         -> [ZnodePath]
     {
         guard let value else { return [] }
-        let malformed = Problem(
-            .badRequest, "except must be a list of at most \(maxExceptions) paths.")
-        guard let elements = value.array, elements.count <= maxExceptions else { throw malformed }
+        guard let elements = value.array else { throw malformedExceptions }
+        let texts = try elements.map { element throws(Problem) -> [UInt8] in
+            guard case .string(let text) = element else { throw malformedExceptions }
+            return text
+        }
+        return try exceptions(texts, below: top)
+    }
+
+    private static let malformedExceptions: Problem = Problem(
+        .badRequest, "except must be a list of at most \(maxExceptions) paths.")
+
+    /// The subtrees that a rollback or an import leaves out.
+    static func exceptions(_ texts: [[UInt8]], below top: ZnodePath) throws(Problem) -> [ZnodePath]
+    {
+        guard texts.count <= maxExceptions else { throw malformedExceptions }
         var paths: Set<ZnodePath> = []
         var bytes = 0
-        for element in elements {
-            guard case .string(let text) = element else { throw malformed }
+        for text in texts {
             bytes += text.count
             guard bytes <= maxExceptionBytes else {
                 throw Problem(

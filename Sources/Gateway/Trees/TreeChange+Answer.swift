@@ -24,16 +24,10 @@ extension TreeChange {
             for (name, count) in done.progress.counts.members { json.member(name, count) }
             json.member("kept", done.plan.difference.kept.count + done.plan.noted.conflicts.count)
             done.plan.writeRemarks(to: &json)
-            let pruned = lacksPathInSnapshot ? Self.prunedWarning : nil
             json.member(
-                "warning", ifPresent: pruned ?? done.progress.disorderedQueue.map(Self.warning))
+                "warning", ifPresent: done.progress.disorderedQueue.map(Self.warning))
         }
     }
-
-    private static let prunedWarning: String = """
-        The snapshot has no znode at this path, so the import has only deleted znodes. A snapshot is \
-        imported at its own paths.
-        """
 
     private static func warning(about queue: ZnodePath) -> String {
         """

@@ -21,6 +21,12 @@ enum ConflictRule: String, CaseIterable {
     case replace
 }
 
+/// What an import does with the ACLs in its file that are open to all.
+private enum OpenACLRule: String, CaseIterable {
+    case keep
+    case inherit
+}
+
 /// `/v1/tree` and `/v1/rollbacks`.
 struct TreesResource: Sendable {
     let node: any NodeInterface
@@ -147,7 +153,10 @@ struct TreesResource: Sendable {
         try OwnerAccess.require(path, call.credentials)
         let isDryRun = try call.query.flag("dryRun")
         call.setAuditSubject(subtree: path, isDryRun: isDryRun)
-        let approved = try call.approvedPlanTags(isDryRun: isDryRun)
+        let approved = try call.approvedPlanTags(isDryRun: isDryRun, allowsAny: true)
+        let acls = try call.query.choice("acl", OpenACLRule.self)
+        let except = try RollbackRequest.exceptions(
+            call.query.texts("except").map { Array($0.utf8) }, below: path)
         let rule = try call.query.choice("onConflict", ConflictRule.self) ?? .fail
         let prunes = try call.query.flag("prune")
         let createsParents = try call.query.flag("parents")
@@ -163,11 +172,16 @@ struct TreesResource: Sendable {
             let (target, top, share) = try await self.tree(
                 in: upload, at: path, isOwners: slot != nil)
             defer { withExtendedLifetime((slot, share)) {} }
-            let change = TreeChange(
-                path: path, target: target, top: top,
-                rules: .init(replaces: rule == .replace, prunes: prunes),
+            var rules = TreeDifference.Rules(
+                replaces: rule == .replace, prunes: prunes, except: except)
+            rules.ignoresOpenACLs = acls == .inherit
+            var change = TreeChange(
+                path: path, target: target, top: top, rules: rules,
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
                 createsParents: createsParents, approved: approved)
+            change.mayOpen = acls != nil
+            change.now = node.wallClock
+            change.isUnattended = !call.headers.contains("If-Match")
             return try await change.answer(call, runner)
         }
     }
@@ -224,7 +238,8 @@ struct TreesResource: Sendable {
             reader, moment throws(HistoryGone) in
             (
                 try past.tree(
-                    path, at: moment, for: .rollback, maxBytes: call.pastBytes, call: call,
+                    path, at: moment, for: .rollback(restoresACL: request.restoresACL),
+                    maxBytes: call.pastBytes, call: call,
                     reader: reader),
                 try SubtreeRootEntry(path, at: moment, reader), moment
             )

@@ -149,6 +149,7 @@ struct TransactionRequest: Sendable {
                 path: path, data: data, acl: acl ?? ACL.open,
                 mode: mode ?? .persistent(sequential: sequential))
             steps.append(TransactionStep(.create(create)))
+            steps[steps.count - 1].copiesACL = acl == nil
         case .set, .put:
             try object.checkNames(
                 Set(

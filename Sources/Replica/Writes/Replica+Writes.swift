@@ -76,8 +76,11 @@ extension Replica {
         let compiler = RequestCompiler(
             tree: served.view(), leaderTakesGuards: isAviaryLeading, extraBytes: extraBytes,
             for: write.caller)
+        let isLeading =
+            leadership != nil && compiler.tree.lastApplied >= peer.state.history.lastCommitted
         switch write.plan(
-            with: consume compiler, after: refusal, maxAttempts: options.maximumAttempts,
+            with: consume compiler, after: refusal, isLeading: isLeading,
+            maxAttempts: options.maximumAttempts,
             among: &writes)
         {
         case .end(let outcome):

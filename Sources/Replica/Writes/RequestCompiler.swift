@@ -22,6 +22,8 @@ package struct RequestCompiler: Sendable {
         var fenceIndex: Int?
         /// Whether the znode must be an ephemeral of the caller's session after the write.
         var isForOwner = false
+        /// Whether a new znode has got its parent's ACL, as this node knows it.
+        var copiesACL: Bool = false
 
         /// The operations of a multi, or the single operation.
         var operations: [Operation] {
@@ -253,15 +255,18 @@ package struct RequestCompiler: Sendable {
     private func create(
         _ path: ZnodePath, data: [UInt8], creation: CreateOptions
     ) throws(Refusal) -> Compiled {
+        var resolver = StepResolver(tree, for: caller)
+        let ancestors = creation.parents ? try resolver.createAncestors(of: path) : []
         let operation = Operation.create(
             CreateOperation(
-                path: path, data: data, acl: creation.acl ?? ACL.open,
+                path: path, data: data, acl: creation.acl ?? resolver.copyACL(for: path),
                 mode: creation.mode ?? .persistent(sequential: false)))
-        guard creation.parents else { return Compiled(operation: operation) }
-        var resolver = StepResolver(tree, for: caller)
-        let ancestors = try resolver.createAncestors(of: path)
-        guard !ancestors.isEmpty else { return Compiled(operation: operation) }
-        return Compiled(operation: .multi(ancestors + [operation]), indices: [ancestors.count])
+        var compiled =
+            ancestors.isEmpty
+            ? Compiled(operation: operation)
+            : Compiled(operation: .multi(ancestors + [operation]), indices: [ancestors.count])
+        compiled.copiesACL = resolver.hasCopiedACL
+        return compiled
     }
 
     private func delete(
@@ -425,6 +430,7 @@ package struct RequestCompiler: Sendable {
             compiled.indices?.append(all.count - 1)
         }
         compiled.operation = .multi(all)
+        compiled.copiesACL = resolver?.hasCopiedACL == true
         return compiled
     }
 }

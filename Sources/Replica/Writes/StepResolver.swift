@@ -1,7 +1,7 @@
 import Jute
 import ZnodeTree
 
-/// Turns upserts, missing parents and checks of values into plain steps. Each step of a transaction
+/// Turns upserts, missing parents, unstated ACLs and checks of values into plain steps. Each step of a transaction
 /// sees the steps before it.
 struct StepResolver {
     typealias Refusal = WriteOutcome.Refusal
@@ -12,6 +12,7 @@ struct StepResolver {
     private var written: [ZnodePath: [UInt8]?] = [:]
     /// The ACLs of the znodes that earlier steps have created.
     private(set) var createdACLs: [ZnodePath: [ACL]] = [:]
+    private(set) var hasCopiedACL: Bool = false
     private var ancestors: (count: Int, bytes: Int) = (0, 0)
 
     init(_ tree: DataTree, for caller: Caller) {
@@ -20,22 +21,25 @@ struct StepResolver {
     }
 
     static func isNeeded(for step: TransactionStep) -> Bool {
-        step.isUpsert || step.createsParents || step.value != nil
+        step.isUpsert || step.createsParents || step.copiesACL || step.value != nil
     }
 
     /// - Returns: The creations that must come before the step.
     mutating func resolve(_ step: inout TransactionStep) throws(Refusal) -> [Operation] {
         if step.isUpsert, case .setData(let path, let data, _) = step.operation, !exists(path) {
-            step.operation = .create(
-                CreateOperation(path: path, data: data, acl: step.acl ?? ACL.open))
+            step.operation = .create(CreateOperation(path: path, data: data, acl: step.acl ?? []))
+            step.copiesACL = step.acl == nil
         }
         switch step.operation {
-        case .create(let create):
+        case .create(var create):
+            let ancestors = step.createsParents ? try createAncestors(of: create.path) : []
+            if step.copiesACL { create.acl = copyACL(for: create.path) }
+            step.operation = .create(create)
             if !create.mode.isSequential {
                 written[create.path] = create.data ?? []
                 createdACLs[create.path] = create.acl
             }
-            if step.createsParents { return try createAncestors(of: create.path) }
+            return ancestors
         case .setData(let path, let data, _): written[path] = data ?? []
         case .delete(let path, _): written[path] = .some(nil)
         case .check(let path, _):
@@ -43,6 +47,14 @@ struct StepResolver {
         default: break
         }
         return []
+    }
+
+    /// The ACL of the nearest ancestor that exists.
+    mutating func copyACL(for path: ZnodePath) -> [ACL] {
+        hasCopiedACL = true
+        var next = path.parent
+        while let ancestor = next, !exists(ancestor) { next = ancestor.parent }
+        return next.map { createdACLs[$0] ?? tree.aclForChild(of: $0) } ?? ACL.open
     }
 
     private func exists(_ path: ZnodePath) -> Bool {
@@ -72,7 +84,7 @@ struct StepResolver {
 
     /// The creations of the ancestors that do not exist, top down.
     mutating func createAncestors(of path: ZnodePath) throws(Refusal) -> [Operation] {
-        var missing: [Operation] = []
+        var missing: [ZnodePath] = []
         var next = path.parent
         while let ancestor = next, !exists(ancestor) {
             // This ancestor would be an entry of a lock. An entry is ephemeral, so it cannot have
@@ -81,15 +93,16 @@ struct StepResolver {
             guard caller.subtrees?.contains(where: ancestor.isAtOrBelow) != false else {
                 throw Refusal(.missingParent)
             }
-            missing.append(.create(CreateOperation(path: ancestor)))
-            written[ancestor] = []
-            createdACLs[ancestor] = ACL.open
+            missing.append(ancestor)
             ancestors = (ancestors.count + 1, ancestors.bytes + ancestor.bytes.count)
             if ancestors.bytes > juteMaximumLength {
                 throw Refusal(.tooLarge(bytes: ancestors.bytes, operations: ancestors.count))
             }
             next = ancestor.parent
         }
-        return missing.reversed()
+        guard let highest = missing.last else { return [] }
+        let acl = copyACL(for: highest)
+        for ancestor in missing { (written[ancestor], createdACLs[ancestor]) = ([], acl) }
+        return missing.reversed().map { .create(CreateOperation(path: $0, acl: acl)) }
     }
 }

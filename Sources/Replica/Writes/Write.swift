@@ -86,9 +86,10 @@ package struct Condition: Equatable, Sendable {
 package struct CreateOptions: Equatable, Sendable {
     /// If nil, a new znode is persistent, and an existing one may have any mode.
     package var mode: CreateOperation.Mode?
-    /// If nil, a new znode is open to all clients.
+    /// If nil, a new znode gets a copy of its parent's ACL.
     package var acl: [ACL]?
-    /// Whether missing ancestors are created too. They are persistent and open to all clients.
+    /// Whether missing ancestors are created too. They are persistent, and get a copy of their
+    /// parent's ACL.
     package var parents: Bool
 
     package init(
@@ -221,6 +222,8 @@ package struct TransactionStep: Equatable, Sendable {
     package var acl: [ACL]?
     /// Whether a creation also creates the missing ancestors.
     package var createsParents = false
+    /// Whether a creation gets its parent's ACL, in place of the one in the operation.
+    package var copiesACL: Bool = false
     /// For a `check`: the value that the znode must have.
     package var value: [UInt8]?
 

@@ -6,7 +6,7 @@ import Jute
 
 /// What `diff` and `apply` compare.
 struct SourceOptions: ParsableArguments {
-    @Argument(help: "The top of the subtree.") var path: WrittenPath
+    @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(
         help:
             "A JSON, YAML, .env or .properties file, a folder, or - for standard input. Several ones are merged in order.",
@@ -152,11 +152,30 @@ struct ApplyCommand: WritingCommand {
     @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    func validate() throws {
+        if source.path.hasLastSlash { throw ValidationError(WrittenPath.rule) }
+    }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         var change = try await source.makeChange(client, approval: .plan)
         change.check = {
-            [isAllowed = retype, yes, options = source.preview] answer throws(AviaryError) in
-            let keys = Preview(answer: answer, options: options).retypedKeys
+            [isAllowed = retype, yes, options = source.preview, top = source.path.path] answer
+                async throws(AviaryError) in
+            let preview = Preview(answer: answer, options: options)
+            let used = try await (preview.emptiedQueues + preview.rewoundCounters(client)).filter {
+                $0 != top
+            }
+            if !used.isEmpty {
+                let text = rewindingText(of: used.map { oneLine($0.bytes) })
+                guard !yes else {
+                    throw AviaryError(
+                        .conflict, code: "in-use",
+                        "nothing was changed: \(text) Use a narrower path and source, or leave out --yes"
+                    )
+                }
+                printNotice(text)
+            }
+            let keys = preview.retypedKeys
             if isAllowed || keys.isEmpty { return }
             guard yes else { return printNotice("this changes the type of \(shortList(keys))") }
             throw AviaryError(

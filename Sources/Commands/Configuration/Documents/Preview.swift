@@ -17,6 +17,12 @@ struct Preview {
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
+    /// The folders that lose sequential children.
+    var emptiedQueues: [ZnodePath] {
+        let paths = deletions.map { ZnodePath($0["path"]?.string ?? "/") }
+        return Set(paths.filter { $0.sequenceNumber != nil }.compactMap(\.parent)).sorted()
+    }
+
     /// The keys whose types change, each with both types. An empty value, `{}` and `null` may become
     /// anything, and anything may become `{}` or `null`. A blank for a number often comes from a variable
     /// that is not set.
