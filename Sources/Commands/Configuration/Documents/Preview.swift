@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import Foundation
 import JSON
 import Jute
 
@@ -21,6 +22,23 @@ struct Preview {
     var emptiedQueues: [ZnodePath] {
         let paths = deletions.map { ZnodePath($0["path"]?.string ?? "/") }
         return Set(paths.filter { $0.sequenceNumber != nil }.compactMap(\.parent)).sorted()
+    }
+
+    /// See `CounterSign`. A preview has no stats, so they are read.
+    func rewoundCounters(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {
+        let rows = answer[all: "results"].filter { row in
+            CounterSign.goesBack(
+                from: Self.value(row["old"], nil), to: row["new"].map { Self.value($0, nil) })
+        }
+        let paths = rows.prefix(10_000).map { ZnodePath($0["path"]?.string ?? "/") }
+        if paths.isEmpty { return [] }
+        let now = Int64(Date().timeIntervalSince1970 * 1_000)
+        return try await zip(paths, client.read(several: paths)[all: "results"]).filter {
+            _, znode in
+            CounterSign.isBusy(
+                writes: Int(znode["stat"]?["version"]?.integer ?? 0),
+                ageMs: now - (znode["stat"]?["ctime"]?.integer ?? 0))
+        }.map(\.0)
     }
 
     /// The keys whose types change, each with both types. An empty value, `{}` and `null` may become
@@ -53,7 +71,17 @@ struct Preview {
             }
             return .object(JSONObject(kept.map { .init(key: $0.key, value: bare($0.value)) }))
         }
-        return options.namesOnly ? bare(answer) : answer
+        if options.namesOnly { return bare(answer) }
+        let rows = answer[all: "results"]
+        guard !options.showProtected, rows.contains(where: { $0["protected"] == .bool(true) }),
+            case .object(let object) = bare(answer)
+        else { return answer }
+        let masked = JSONValue.array(rows.map { $0["protected"] == .bool(true) ? bare($0) : $0 })
+        return .object(
+            JSONObject(
+                object.members.map {
+                    $0.key.elementsEqual("results".utf8) ? .init(key: $0.key, value: masked) : $0
+                }))
     }
 
     func show() {
