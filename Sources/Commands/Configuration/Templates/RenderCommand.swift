@@ -32,9 +32,17 @@ struct RenderCommand: ClientCommand {
             "With text, all values are strings (AVIARY_VALUES; default: exact)."
     )
     var values: Document.Values?
-    @Flag(help: "If a tag is wrong, or a value is missing, keep OUTPUT as it is.")
-    var strict: Bool =
-        false
+    @Flag(
+        inversion: .prefixedNo,
+        help: "If a tag is wrong, or a value is missing, keep OUTPUT as it is.")
+    var strict: Bool = true
+    @Option(
+        name: .customLong("mode"),
+        help: .init(
+            "The permissions of OUTPUT, such as 644 (default: 600 for a new file).",
+            valueName: "octal"),
+        transform: Self.permissions)
+    var permissions: UInt32?
     @Option(
         help: .init(
             "Stop COMMAND after this time (default: 60s, and no limit with --once).",
@@ -44,6 +52,13 @@ struct RenderCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
     @Argument(parsing: .postTerminator, help: "The command that reloads, after --.") var command:
         [String] = []
+
+    @Sendable private static func permissions(_ text: String) throws -> UInt32 {
+        guard text.count >= 3, let mode = UInt32(text, radix: 8), mode <= 0o777 else {
+            throw ValidationError("it must be three octal digits, such as 640.")
+        }
+        return mode
+    }
 
     func validate() throws {
         let (from, to) = (URL(fileURLWithPath: template), URL(fileURLWithPath: file))
@@ -58,8 +73,8 @@ struct RenderCommand: ClientCommand {
         if reloadTimeout?.value == .zero {
             throw ValidationError("--reload-timeout must be more than zero.")
         }
-        if file == "-", check != nil || !command.isEmpty {
-            throw ValidationError("--check and a command need a file as the output.")
+        if file == "-", check != nil || permissions != nil || !command.isEmpty {
+            throw ValidationError("--check, --mode and a command need a file as the output.")
         }
     }
 
@@ -82,7 +97,7 @@ struct RenderCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let template = try Template(file: template)
         // A wrong folder must end the command now, because later errors are only reported.
-        if file != "-" { _ = try NewFile(replacing: file, permissions: 0o666) }
+        if file != "-" { _ = try NewFile(replacing: file, permissions: 0o600) }
         let inbox = Inbox()
         let supervisor = Supervisor(.renderer(isFollowing: !follow.once)) {
             inbox.hasHangup.store(true, ordering: .sequentiallyConsistent)
@@ -164,7 +179,8 @@ struct RenderCommand: ClientCommand {
         if warnings.contains(where: { $0.isError || strict && $0.failsStrict }) {
             throw AviaryError(
                 .notFound,
-                "a tag is wrong, or its value is missing or is not text, so nothing is written")
+                "a tag is wrong, or its value is missing or is not text, so nothing is written. An optional value is {{#x}}{{.}}{{/x}}, and --no-strict leaves a gap"
+            )
         }
         return Array(text.utf8)
     }
@@ -173,7 +189,8 @@ struct RenderCommand: ClientCommand {
         async throws(AviaryError)
     {
         let target = RenderedFile(
-            path: file, check: check, command: command, variables: connection.childVariables,
+            path: file, permissions: permissions, check: check, command: command,
+            variables: connection.childVariables,
             reloadLimit: reloadTimeout?.value ?? (follow.once ? nil : .seconds(60)))
         if file == "-" {
             output(text)

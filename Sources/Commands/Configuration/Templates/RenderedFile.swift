@@ -4,6 +4,8 @@ import Foundation
 /// The output of `render`: checks a new text, puts it in place, and runs the reload.
 struct RenderedFile: Sendable {
     let path: String
+    /// If nil, a file keeps its permissions, and a new one is for its owner alone.
+    let permissions: UInt32?
     let check: String?
     /// The reload; empty if there is none.
     let command: [String]
@@ -18,8 +20,12 @@ struct RenderedFile: Sendable {
 
     /// - Returns: False if the file has this text already.
     func write(_ text: [UInt8]) async throws(AviaryError) -> Bool {
-        if FileManager.default.contents(atPath: path)?.elementsEqual(text) == true { return false }
-        let new = try NewFile(replacing: path, permissions: 0o666)
+        if FileManager.default.contents(atPath: path)?.elementsEqual(text) == true {
+            try setPermissions(of: path)
+            return false
+        }
+        let new = try NewFile(replacing: path, permissions: 0o600)
+        try setPermissions(of: new.temporaryPath)
         try new.append(text)
         if let check,
             let failure = await ShellCommand.runReportingFailure(
@@ -30,9 +36,15 @@ struct RenderedFile: Sendable {
         }
         if !command.isEmpty { try NewFile(replacing: reminder, permissions: 0o666).finish() }
         do { try new.finish() } catch  where error.code == NewFile.mountedCode {
+            try setPermissions(of: path)
             try overwrite(text)
         }
         return true
+    }
+
+    private func setPermissions(of file: String) throws(AviaryError) {
+        guard let permissions, chmod(file, permissions) != 0 else { return }
+        throw AviaryError(.other, "\(path): \(systemError)")
     }
 
     func reloadIfDue() async throws(AviaryError) {
