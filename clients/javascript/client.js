@@ -7,7 +7,7 @@ import { AviaryError, expecting } from './client/error.js'
 import { enveloped, escapePath, isRaw, requireValue } from './client/exchange.js'
 import { IdleSessions } from './client/idle-sessions.js'
 import { Documents, LongNumber } from './client/json.js'
-import { warnOfLostConditions, warnOfUnknown } from './client/options.js'
+import { refuseEmptyConditions, refuseGaps, refuseUnknown } from './client/options.js'
 import { register } from './client/registration.js'
 import { pauseAfter } from './client/retries.js'
 import { Sender } from './client/sender.js'
@@ -83,7 +83,10 @@ export class Aviary {
    * @returns The node's answer.
    * @throws {AviaryError} The node's problem.
    */
-  request(target, request) { return this.sender.send(target, request) }
+  async request(target, request) {
+    refuseEmptyConditions(request?.headers ?? {})
+    return this.sender.send(target, request)
+  }
 
   /**
    * Null if the znode does not exist.
@@ -160,7 +163,8 @@ export class Aviary {
    * @returns {Promise<Written>} With one of `results` for each operation.
    * @throws {AviaryError} The problem of the operation that has failed.
    */
-  transaction(operations, options) {
+  async transaction(operations, options) {
+    operations.forEach(refuseGaps)
     const withParents = operations.map(each => ['create', 'put'].includes(each.op) ? { parents: true, ...each } : each)
     return this.write('POST', 'transactions', { operations: withParents }, options)
   }
@@ -239,7 +243,7 @@ export class Aviary {
    * @returns {AsyncGenerator<any>}
    */
   live(path, { values = this.sender.values, signal, ...others } = {}) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     return subscription(this, signal, end => states(this, path, values, content => this.documents.decode(path, content, values), end))
   }
 
@@ -251,7 +255,7 @@ export class Aviary {
    * @returns {AsyncGenerator<Event>}
    */
   events(path, { since, scope = 'subtree', signal, ...others } = {}) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     return subscription(this, signal, end => events(this, path, { since, scope }, end))
   }
 
@@ -261,7 +265,7 @@ export class Aviary {
    * @returns {Promise<Session>}
    */
   async session({ timeout, signal, ...others } = {}) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     const session = await Session.open(this.sender, timeout, signal)
     onAbort(session.signal, onAbort(signal, () => session.close()))
     return session
@@ -308,7 +312,7 @@ export class Aviary {
    * @returns {AsyncGenerator<string | null>} Null while there is no leader.
    */
   leaders(path, { signal, ...others } = {}) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     return subscription(this, signal, end => leaders(this, path, end))
   }
 
@@ -324,15 +328,14 @@ export class Aviary {
 
   /** @private @param {string} resource @param {string} path @param {Reading} options */
   read(resource, path, { local, signal, ...others } = {}, query = {}) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     return this.request(`/v1/${resource}${escapePath(path)}`, { query: { ...query, consistency: local ? 'local' : 'linearizable' }, signal })
       .catch(expecting('no-node'))
   }
 
   /** @private @param {string} method @param {string} path @param {object} value @param {Writing & Form} options */
   writeDocument(method, path, value, options = {}) {
-    const canDelete = method === 'PUT' && Boolean(options.ifMatch)
-    const body = isRaw(value) ? value : this.documents.encode(path, value, canDelete)
+    const body = isRaw(value) ? value : this.documents.encode(path, value, method === 'PUT')
     return this.write(method, 'documents' + escapePath(path), body, options, { values: this.formOfWrite(options) })
   }
 
@@ -349,16 +352,14 @@ export class Aviary {
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
   async write(method, target, body, options = {}, query = {}) {
     const { ifMatch, fence, session, acl, signal, ...others } = options
-    warnOfLostConditions(options)
-    // A misspelt condition must not give a write without one.
-    const unknown = Object.keys(others).find(name => !(['sequential', 'recursive', 'values'].includes(name) && name in query))
-    if (unknown) throw new TypeError(`There is no option ${unknown}.`)
+    refuseEmptyConditions(options)
+    refuseUnknown(Object.fromEntries(Object.entries(others).filter(([name]) => !(['sequential', 'recursive', 'values'].includes(name) && name in query))))
     const isValue = target.startsWith('znodes') && method !== 'DELETE'
     const content = enveloped(body, isValue ? acl : undefined)
     if (acl && !isValue) query = { ...query, acl: JSON.stringify(acl) }
     const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers, ...content.headers }
     const request = { method, body: content.body, query, headers, signal, once: true, mayUseSlot: true }
-    const { json, zxid } = await this.request('/v1/' + target, request)
+    const { json, zxid } = await this.sender.send('/v1/' + target, request)
     return { ...json, zxid }
   }
 }

@@ -225,6 +225,9 @@ extension EnsembleClient {
         async throws(AviaryError) -> ZnodeWrite
     {
         struct Written: Decodable { let path: String? }
+        if tag?.isEmpty == true || fence?.isEmpty == true {
+            throw AviaryError(.usage, "ifMatch and fence must not be empty")
+        }
         let answer = try await sendOnce(
             request.with(header: "If-Match", tag).with(header: "Aviary-Fence", fence))
         guard let zxid = answer.zxid else {

@@ -3,7 +3,7 @@ import { filled } from './defaults.js'
 import { AviaryError } from './error.js'
 import { escapePath } from './exchange.js'
 import { stringify } from './json.js'
-import { warnOfUnknown } from './options.js'
+import { refuseUnknown } from './options.js'
 import { PatchedText } from './patch.js'
 import { loadFiles, readyFiles } from './platform.js'
 import { Reader } from './reader.js'
@@ -33,7 +33,7 @@ export class Config {
    * @param {Options<T>} options
    */
   constructor({ sender, bell }, documents, path, { default: fallback, values = sender.values, fill = false, decode = document => document, cache, signal, ...others }) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     /** The last good value. It stays the same object until the document changes. */
     this.value = /** @type {T} */ (fallback)
     /** Whether a quorum has confirmed the value within 30 s, and no outage was noticed since. */

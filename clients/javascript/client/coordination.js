@@ -2,7 +2,7 @@
 
 import { AviaryError, expecting } from './error.js'
 import { escapePath } from './exchange.js'
-import { warnOfUnknown } from './options.js'
+import { refuseUnknown } from './options.js'
 import { allowance, pauseAfter } from './retries.js'
 import { Session } from './session.js'
 import { Semaphore } from './semaphore.js'
@@ -124,7 +124,7 @@ const lockLost = (path, reason) => new AviaryError('lock-lost', `${path} is no l
  * @returns {Promise<T>}
  */
 export async function hold(client, kind, path, body, { sessionTimeout, signal, wait, ...others }, work) {
-  warnOfUnknown(others)
+  refuseUnknown(others)
   const { sender, idle } = client
   const target = `/v1/${kind}${escapePath(path)}`
   const inQueue = wait ?? (body.queue === false ? 0 : Infinity)

@@ -1,7 +1,5 @@
 // JSON that is read and written back without a change to its numbers.
 
-import { warnOnce } from './options.js'
-
 /** A number of a document that a `number` cannot hold. It is written back with all its digits. */
 export class LongNumber extends Number {
   /** @param {string} text @throws {TypeError} If it is not a JSON number. */
@@ -59,7 +57,7 @@ export function stringify(given, { spellings, canDelete } = {}) {
     if (value instanceof LongNumber) return marker + value.text
     if (spelling && Object.is(Number(spelling), value)) return marker + spelling
     if (typeof value === 'object') places.set(value, place)
-    if (value === undefined && canDelete) warnOnce(`The member ${name} is undefined, so its znode is deleted if it exists.`)
+    if (value === undefined && canDelete) throw new TypeError(`The member ${name} is undefined. To delete its znode, leave it out.`)
     const kind = Object.prototype.toString.call(value).slice(8, -1)
     if (/^(Object|Array|String|Boolean|Null)$/.test(kind) || Number.isFinite(value) || value === undefined) return value
     throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)

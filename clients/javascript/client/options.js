@@ -1,21 +1,30 @@
-// Warnings about options that have no effect.
+// Checks of options. A misspelt or empty condition must not give a write without one.
 
-const printed = new Set()
-
-/** @param {string} message */
-export function warnOnce(message) {
-  if (!printed.has(message)) console.warn(`Aviary: ${message}`)
-  printed.add(message)
+/**
+ * @param {object} others The options that a call does not know.
+ * @throws {TypeError} If there are any.
+ */
+export function refuseUnknown(others) {
+  const [name] = Object.keys(others)
+  if (name) throw new TypeError(`There is no option ${name}.`)
 }
 
-/** @param {object} others The options that a call does not know. */
-export function warnOfUnknown(others) {
-  for (const name of Object.keys(others)) warnOnce(`The option ${name} is unknown here, and is ignored.`)
-}
-
-/** @param {Record<string, unknown>} options Those of a write. */
-export function warnOfLostConditions(options) {
-  for (const name of ['ifMatch', 'fence']) {
-    if (name in options && options[name] == null) warnOnce(`${name} is ${options[name]}, so the write lacks this condition.`)
+/**
+ * @param {Record<string, unknown>} options Those of a write, or the headers of a request.
+ * @throws {TypeError} For a condition without a value.
+ */
+export function refuseEmptyConditions(options) {
+  for (const name of ['ifMatch', 'fence', 'session', 'acl', 'If-Match', 'If-None-Match', 'Aviary-Fence']) {
+    if (name in options && !options[name]) throw new TypeError(`${name} is ${JSON.stringify(options[name])}. Leave it out for a write without it.`)
   }
+}
+
+/**
+ * @param {Record<string, unknown>} operation A step of a transaction. JSON would leave an undefined member out.
+ * @throws {TypeError} For such a member, and for a condition without a value.
+ */
+export function refuseGaps(operation) {
+  refuseEmptyConditions(operation)
+  const name = Object.keys(operation).find(name => operation[name] === undefined)
+  if (name) throw new TypeError(`The member ${name} of an operation is undefined.`)
 }

@@ -1,6 +1,6 @@
 import { AviaryError, expecting } from './error.js'
 import { enveloped, escapePath, requireValue } from './exchange.js'
-import { warnOfUnknown } from './options.js'
+import { refuseUnknown } from './options.js'
 import { Session } from './session.js'
 import { following, sleep } from './time.js'
 
@@ -27,7 +27,7 @@ async function untilGone({ sender, bell }, path, signal) {
  * @returns {Promise<Registration>}
  */
 export async function register(client, path, value, { acl, sessionTimeout, signal, ...others }) {
-  warnOfUnknown(others)
+  refuseUnknown(others)
   const { sender } = client
   const target = '/v1/znodes' + escapePath(path)
   const end = following(signal, sender.closed)

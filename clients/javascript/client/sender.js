@@ -1,7 +1,7 @@
 import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
 import { KeySlots, newHeader, newKey } from './key-slots.js'
-import { warnOfUnknown } from './options.js'
+import { refuseUnknown } from './options.js'
 import { environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, Key, longestWrite, patienceIn, pauseAfter } from './retries.js'
 import { Semaphore } from './semaphore.js'
@@ -47,6 +47,7 @@ function outage({ failures, isDoubtful }) {
  * @param {string} text
  */
 function urlOf(text) {
+  if (text.includes('@')) throw new TypeError('The address of a node must have no user or password. Use the option token.')
   const address = text.trim().replace(/(\/v1)?\/?$/, '')
   const isPlain = /^(localhost|127(\.\d+){3}|\[::1\])(:|$)/.test(address) && !environment.AVIARY_CACERT
   const url = address.includes('://') ? address : `${isPlain ? 'http' : 'https'}://${address}${/:\d+$/.test(address) ? '' : ':7181'}`
@@ -63,7 +64,7 @@ function shuffled(nodes) {
 export class Sender {
   /** @param {Options} options */
   constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', keepOrder, values, ...others }) {
-    warnOfUnknown(others)
+    refuseUnknown(others)
     const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
     /** The node that is asked first. */

@@ -9,7 +9,7 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager, cont
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, Self, TypeVar, Unpack
 
-from ._client import AsyncAviary
+from ._client import NO_FENCE, AsyncAviary
 from ._config import Config
 from ._connection import Options, Values
 from ._coordination import Lock
@@ -127,7 +127,7 @@ class Aviary:
         path: str,
         function: Callable[[Znode | None], str | bytes],
         *,
-        fence: str | None = None,
+        fence: str = NO_FENCE,
     ) -> Written:
         """Like `AsyncAviary.update`. The function runs in your thread, and may use the client."""
         turn = 0
@@ -143,7 +143,7 @@ class Aviary:
         function: Callable[[dict[str, Any] | None], dict[str, Any]],
         *,
         values: Values | None = None,
-        fence: str | None = None,
+        fence: str = NO_FENCE,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
         values, turn = self._client._mode_of_write(values), 0

@@ -3,7 +3,6 @@
 import asyncio
 import json
 import os
-import warnings
 import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
@@ -43,6 +42,13 @@ from ._values import (
     expecting,
     with_parents,
 )
+
+
+class _NoFence(str):
+    """The default of `fence`. An empty one that a caller states is a mistake."""
+
+
+NO_FENCE = _NoFence()
 
 
 class Writing(TypedDict, total=False):
@@ -96,6 +102,7 @@ class AsyncAviary:
         `body` is text, bytes or a value for JSON. A write is not repeated if it may have arrived,
         unless `headers` has an `Idempotency-Key`. A status from 400 is an `AviaryError`.
         """
+        _refuse_empty(headers or {}, "If-Match", "If-None-Match", "Aviary-Fence")
         return await self._sender.send(Request(method, target, {}, headers or {}, body))
 
     async def get(self, path: str, *, local: bool = False) -> Znode | None:
@@ -134,9 +141,7 @@ class AsyncAviary:
         **how: Unpack[Writing],
     ) -> Written:
         """Like `set`, but fails with `node-exists`. `sequential` appends a number to the name."""
-        if not isinstance(value, str | bytes):
-            text = f"a value should be str or bytes, not {type(value).__name__}"
-            warnings.warn(text, RuntimeWarning, stacklevel=2)
+        check_value(value)
         parent, name = escape(path).rpartition("/")[0], path.rpartition("/")[2]
         query = {"name": name, "sequential": sequential, "mode": how.get("session") and "ephemeral"}
         return await self._write("POST", "znodes" + parent, value, how, parents=True, **query)
@@ -152,6 +157,8 @@ class AsyncAviary:
 
         `create` and `put` create parents, unless their `parents` is false.
         """
+        for each in operations:
+            _refuse_empty(each, "ifMatch")
         operations = [with_parents(each) for each in operations]
         return await self._write("POST", "transactions", {"operations": operations}, how)
 
@@ -204,7 +211,7 @@ class AsyncAviary:
         path: str,
         function: Callable[[Znode | None], str | bytes | Awaitable[str | bytes]],
         *,
-        fence: str | None = None,
+        fence: str = NO_FENCE,
     ) -> Written:
         """Sets `path` to `function(znode)`, and begins again if another client was faster.
 
@@ -225,7 +232,7 @@ class AsyncAviary:
         function: Callable[[dict[str, Any] | None], dict[str, Any] | Awaitable[dict[str, Any]]],
         *,
         values: Values | None = None,
-        fence: str | None = None,
+        fence: str = NO_FENCE,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
         values, turn = self._mode_of_write(values), 0
@@ -378,10 +385,12 @@ class AsyncAviary:
         old: Znode | Document | None,
         new: Any,
         values: Values | None,
-        fence: str | None,
+        fence: str,
         turn: int,
     ) -> Written | None:
         """Replaces `old`, a document if there are `values`. Gives None after a conflict."""
+        if fence is not NO_FENCE:
+            _refuse_empty({"fence": fence}, "fence")
         if old and not old.tag:
             raise AviaryError("not-aviary", "A proxy has removed the ETag of the answer.")
         if isinstance(old, Document):
@@ -393,7 +402,7 @@ class AsyncAviary:
         target = ("/v1/documents" if values else "/v1/znodes") + escape(path)
         query: dict[str, Any] = {"values": values} if values else {"parents": not old}
         condition = {"If-Match": old.tag} if old else {"If-None-Match": "*"}
-        request = Request("PUT", target, query, {**condition, "Aviary-Fence": fence}, new)
+        request = Request("PUT", target, query, {**condition, "Aviary-Fence": fence or None}, new)
         try:
             return _written(await self._sender.once(request))
         except AviaryError as error:
@@ -415,8 +424,7 @@ class AsyncAviary:
         # A misspelt condition must not give a write without one.
         if unknown := how.keys() - Writing.__optional_keys__:
             raise TypeError(f"unknown arguments: {sorted(unknown)}")
-        if how.get("if_match", "") is None:
-            warnings.warn("if_match=None writes without a condition", RuntimeWarning, stacklevel=3)
+        _refuse_empty(how, "if_match", "fence", "session", "acl")
         headers = {"If-Match": how.get("if_match"), "Aviary-Fence": how.get("fence")}
         if session := how.get("session"):
             headers |= session.headers
@@ -428,6 +436,12 @@ class AsyncAviary:
                 query["acl"] = json.dumps(acl)
         answer = await self._sender.once(Request(method, "/v1/" + target, query, headers, body))
         return _written(answer)
+
+
+def _refuse_empty(options: Mapping[str, object], *names: str) -> None:
+    for name in names:
+        if name in options and not options[name]:
+            raise ValueError(f"{name} is {options[name]!r}; leave it out to write without it")
 
 
 def _written(answer: httpx.Response) -> Written:

@@ -226,6 +226,8 @@ def _checked(answer: httpx.Response) -> httpx.Response:
 
 def _url(text: str, prefers_tls: bool) -> str:
     """Without a scheme, only loopback is used without TLS."""
+    if "@" in text:
+        raise ValueError("the address of a node must have no user or password; use token")
     address = text.strip().removesuffix("/").removesuffix("/v1")
     if re.match(r"https?://.", address):
         return address

@@ -109,11 +109,9 @@ class Reusable(AbstractContextManager[T]):
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         if _runs_after_its_call(function):
-            warnings.warn(
+            raise TypeError(
                 "this decorator ends before the body of a generator or an `async def` runs; "
-                "use `with` inside the body, or `AsyncAviary`",
-                RuntimeWarning,
-                stacklevel=2,
+                "use `with` inside the body, or `AsyncAviary`"
             )
 
         @wraps(function)
