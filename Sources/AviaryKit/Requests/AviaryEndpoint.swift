@@ -44,6 +44,10 @@ public struct AviaryEndpoint: Equatable, Sendable, CustomStringConvertible {
     package static func parseList(_ text: String, prefersTLS: Bool) throws(AviaryError) -> [Self] {
         try text.split(separator: ",", omittingEmptySubsequences: false).map {
             part throws(AviaryError) in
+            // A message must not repeat a password.
+            if text.utf8.contains(UInt8(ascii: "@")) {
+                throw AviaryError(.usage, "the address of a node must have no user or password")
+            }
             guard let node = Self(withoutBlanks(part), prefersTLS: prefersTLS) else {
                 throw AviaryError(
                     .usage, "'\(withoutBlanks(part))' is neither host:port nor a URL without a path"

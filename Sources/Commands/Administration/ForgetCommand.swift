@@ -25,14 +25,7 @@ struct ForgetCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let hasPast = try await Self.hasHistory(path.path, client)
         let warning = hasPast ? nil : try await warningOfUnknownPath(client)
-        func withWarning(_ answer: JSONValue) -> JSONValue {
-            guard let warning, answer["exists"] != .bool(true), case .object(let object) = answer
-            else { return answer }
-            return .object(
-                JSONObject(
-                    object.members + [.init(key: Array("warning".utf8), value: .text(warning))]))
-        }
-        let change = ConfirmedChange(
+        var change = ConfirmedChange(
             name: "it", question: "Forget them?", approval: .tag, request: request
         ) {
             preview, asJSON in
@@ -52,13 +45,16 @@ struct ForgetCommand: ClientCommand {
                         : "\(path.path) is neither in the tree nor in this node's history; check its spelling."
             )
             return true
-        } printed: {
-            withWarning($0)
+        }
+        change.check = { [yes] preview throws(AviaryError) in
+            guard yes, warning != nil, preview["exists"] != .bool(true) else { return }
+            throw AviaryError(
+                .notFound, "nothing was changed. Correct the path, or leave out --yes")
         }
         let flags = ConfirmedChange.Flags(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
         guard let done = try await change.confirmAndApply(flags, client)?.json() else { return }
         if format.json {
-            output(json: withWarning(done))
+            output(json: done)
         } else {
             output(line: "Forgotten as \(done[cell: "zxid"]).")
         }

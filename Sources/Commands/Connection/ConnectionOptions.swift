@@ -115,7 +115,7 @@ package struct ConnectionOptions: ParsableArguments {
     }
 
     func client() throws(AviaryError) -> EnsembleClient {
-        warnOfVariables()
+        try checkVariables()
         return try effectiveConnection().client(
             timeout: timeout?.value,
             keepsOrder: keepOrder || environment("AVIARY_KEEP_ORDER") == "1")
@@ -125,7 +125,7 @@ package struct ConnectionOptions: ParsableArguments {
     package func relaySettings() throws(AviaryError) -> (
         login: ClientSettings?, anonymous: ClientSettings
     ) {
-        warnOfVariables()
+        try checkVariables()
         var connection = try effectiveConnection()
         connection.token = try statedOrSavedConnection().token
         return try connection.relaySettings(timeout: timeout?.value)
@@ -133,7 +133,7 @@ package struct ConnectionOptions: ParsableArguments {
 
     /// See `AdministrativeCommand`.
     func administrativeClient() throws(AviaryError) -> EnsembleClient {
-        warnOfVariables()
+        try checkVariables()
         reportDefaultContext()
         return try effectiveConnection(anyService: true).client(
             timeout: timeout?.value, warningDays: 30)
@@ -173,7 +173,8 @@ package struct ConnectionOptions: ParsableArguments {
             "this uses the context '\(name)'. For this machine's node, add --dir /etc/aviary")
     }
 
-    private func warnOfVariables() {
+    /// With a misspelt variable, the command would go to another ensemble.
+    private func checkVariables() throws(AviaryError) {
         guard endpoints == nil, dir == nil, context == nil else { return }
         if token == nil, Self.exported.token != nil, Self.exported.endpoints == nil,
             case .success(let saved) = Contexts.atStart, let name = saved.current,
@@ -184,8 +185,8 @@ package struct ConnectionOptions: ParsableArguments {
         for (name, meant) in [
             ("AVIARY_ENDPOINT", "AVIARY_ENDPOINTS"), ("AVIARY_CONTEXT", "--context"),
         ]
-        where environment(name) != nil {
-            printNotice("warning: \(name) is not used; did you mean \(meant)?")
+        where environment(name) != nil && Self.exported.endpoints == nil {
+            throw AviaryError(.usage, "\(name) is no variable of Aviary; did you mean \(meant)?")
         }
     }
 }

@@ -30,14 +30,15 @@ struct JobPeriod: Sendable {
         time >= now - now % length + max(2 * length, 60_000)
     }
 
-    /// Warns if only a wrong clock has used the period.
+    /// Fails if only a wrong clock has used the period.
     func isUsed(_ client: EnsembleClient) async throws(AviaryError) -> Bool {
         guard let start = try await lastStart(client), isUsed(byStartAt: start) else {
             return false
         }
         if isAhead(startAt: start) {
-            printNotice(
-                "warning: the job is skipped, because its last start is dated \(TimeText.local(start)). Check the machines' clocks, and run `aviary rm \("\(mark)".quotedForShell)`"
+            throw AviaryError(
+                .other,
+                "the job is skipped, because its last start is dated \(TimeText.local(start)). Check the machines' clocks, and run `aviary rm \("\(mark)".quotedForShell)`"
             )
         }
         return true

@@ -81,7 +81,7 @@ struct LockAcquisition: Sendable {
                     let blockers = blockers()
                     if blockers.count > 0 { throw Problem(.held, path: path, zxid: blockers.zxid) }
                 }
-                return createEntry()
+                return try createEntry()
             }
         }
     }
@@ -185,8 +185,12 @@ struct LockAcquisition: Sendable {
         }
     }
 
-    private func createEntry() -> Reply {
+    private func createEntry() throws(Problem) -> Reply {
         let name = LockQueue.randomEntryPrefix(request.names, isShared: request.isShared)
+        let numbered = name + "0000000000".utf8
+        if let mixed = MixedQueue(at: path, with: numbered[...], in: node.served.view()) {
+            throw Problem(.mixedQueue, mixed.description, path: path)
+        }
         // The entry gets the ACL of the lock, so that it is protected in the same way.
         let acl = node.served.read { $0.acl(of: path) }
         var caller = call.caller

@@ -42,7 +42,7 @@ extension ValueOption {
         "a,b", "a,b,c", "address", "aliases", "audience", "claim", "client-port", "clients",
         "config", "data", "data-log-dir", "days", "depth", "duration", "election-port", "file",
         "folder", "host[:quorumPort:electionPort]", "http-port", "limit", "lock", "moment", "n",
-        "name", "nodes", "number",
+        "name", "nodes", "number", "octal",
         "output", "port", "quorum-port", "signal", "since", "size", "tls", "to", "types", "url",
     ]
 

@@ -35,7 +35,7 @@ struct RuleOptions: ParsableArguments {
         async throws(AviaryError) -> JSONValue
     {
         if claims.values.contains(where: { $0.contains("*") }) {
-            printNotice("warning: claims have no patterns, so * matches only itself")
+            throw AviaryError(.usage, "claims have no patterns, so * would match only itself")
         }
         if claims["email"] != nil {
             printNotice("this rule matches only tokens whose email_verified is true")
