@@ -11,7 +11,8 @@ info:
 
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,
-    `500ms`, `1h30m`, `7d` or a number of seconds. Unknown and repeated parameters are refused.
+    `500ms`, `1h30m`, `7d` or, for waits and time limits, a number of seconds. Unknown and repeated
+    parameters are refused.
 
     The operations do not list the statuses that are about HTTP itself: 405, 408, 414, 417, 421, 431
     and 505, and 413 and 415 for an operation without a body. These answers are problems too.
@@ -192,6 +193,7 @@ paths:
         a znode. If the znode exists with a different mode, the response is 409 `mode-mismatch`. If it
         exists with a different ACL or TTL, the response is 400. If the path is that of an entry of a
         lock or election, the response is 403: only `/v1/locks` and `/v1/elections` write entries.
+        Without `acl`, a new znode gets a copy of its parent's ACL. Missing parents always do.
 
         With `mode=ephemeral`, the znode belongs to the caller's session after the write. If it
         belonged to another session, it is deleted and created again, in one transaction. So a
@@ -328,15 +330,18 @@ paths:
       description: |
         With a wait and `If-None-Match`, the request waits until the tag changes. With `include`, the
         tag also covers the data or stats of the listed children. With `include` and `at`, there is
-        no tag.
+        no tag. A missing znode gives 404 with `ETag: "0"`, with which a request waits for its creation.
 
         With `at`, the response has the children that existed at that moment. With `include`, it also
         has the stat and data that they had then. Data are included only if the child's ACL of that
-        moment allows the client to read them and, if the child still exists, its current ACL too.
+        moment allows the client to read them, and its current or last ACL too.
       parameters:
         - name: limit
           in: query
-          schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
+          description: >-
+            Asks for pages of this size. Without it, the list is whole, or gets 413 if it has more than
+            20,000 children or 16 MiB.
+          schema: {type: integer, minimum: 1, maximum: 10000}
         - name: cursor
           in: query
           description: The `next` of the previous page.
@@ -382,6 +387,7 @@ paths:
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -778,6 +784,7 @@ paths:
       operationId: putACL
       summary: Replace a znode's access control list.
       parameters:
+        - $ref: '#/components/parameters/fence'
         - name: version
           in: query
           description: The `aversion` that the znode must have; -1 for any.
@@ -1030,6 +1037,7 @@ paths:
         must neither contain nor be inside a subtree with a quota (409 `quota-overlap`). A ZooKeeper
         leader checks the limits only with `enforceQuota=true`.
       parameters:
+        - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/path'
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/timeout'
@@ -1056,6 +1064,7 @@ paths:
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
@@ -1068,6 +1077,7 @@ paths:
       summary: Remove the quota of a subtree.
       description: For administrators.
       parameters:
+        - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/path'
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/timeout'
@@ -1085,6 +1095,7 @@ paths:
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1396,6 +1407,7 @@ paths:
         `needs-upgrade` unless all members are known to run Aviary.
       security: [{}, {admin: []}]
       parameters:
+        - $ref: '#/components/parameters/fence'
         - name: If-Match
           in: header
           description: The `ETag` of the dry run.
@@ -1467,8 +1479,8 @@ paths:
         Send a dry run first. Its response is the difference, with an `ETag`. Then send the same
         request with this `ETag` in `If-Match`. The changes are applied only if the difference is
         still the same: the leader checks that nothing in the subtree has changed since the
-        comparison. With `except`, or after a write that has left the difference as it was, such as
-        that of an ephemeral, the leader checks only the znodes that the rollback writes.
+        comparison, apart from ephemerals and the paths of `except`. A folder that returns does not use
+        its sequence numbers again.
 
         The ACLs of existing znodes are restored only with `restoreAcl`. They are set at the end,
         one by one, because a transaction cannot contain them. Until then, a restored value has the
@@ -1476,6 +1488,7 @@ paths:
         problem with the `outcome` `applied`, and with the numbers of applied changes.
       security: [{}, {admin: []}]
       parameters:
+        - $ref: '#/components/parameters/fence'
         - name: If-Match
           in: header
           description: >-
@@ -1627,11 +1640,15 @@ paths:
         Aviary leader. With `atomic=false` there are several transactions. Deletions come first, the
         deepest znodes before their parents; then the rest, parents before children. With `If-Match`,
         each znode is changed only if it is still the same as when it was compared with the body.
-        Without `prune`, writes to znodes that the import does not change never disturb it. If a problem occurs when some changes are already applied, its `outcome` is
+        If a problem occurs when some changes are already applied, its `outcome` is
         `applied`, and it contains the numbers of applied changes. To continue, send the request
-        again, without `If-Match`.
+        again, with `If-Match: *`.
+
+        Without `If-Match`, the response is 409 `in-use` if the import would rewind what a dry run lists
+        as `inUse`, unless that is the imported path itself. The problem's `paths` names these znodes.
       security: [{}, {admin: []}]
       parameters:
+        - $ref: '#/components/parameters/fence'
         - name: onConflict
           in: query
           description: |
@@ -1651,10 +1668,22 @@ paths:
           in: query
           description: Changes nothing. The response is the difference, with an `ETag`.
           schema: {$ref: '#/components/schemas/Flag'}
+        - name: except
+          in: query
+          description: A full path below the imported one that stays as it is, with all below it. Can be repeated.
+          schema: {type: array, maxItems: 1000, items: {type: string}}
+        - name: acl
+          in: query
+          description: >-
+            With `inherit`, the ACLs in the body that are open to all count as missing. With `keep`, they
+            stay. Without the parameter, the response is 409 `open-acl` if the import would open a protected
+            znode, or create an open one in a protected folder.
+          schema: {enum: [keep, inherit]}
         - name: If-Match
           in: header
           description: >-
-            The `ETag` of a dry run. The import is applied only if the difference is still the same.
+            The `ETag` of a dry run. The import is applied only if the difference is still the same. `*`
+            approves any difference.
           schema: {type: string}
         - $ref: '#/components/parameters/message'
       requestBody:
@@ -2982,21 +3011,17 @@ paths:
               properties:
                 timeout:
                   description: >-
-                    A bare number means seconds, not milliseconds as in ZooKeeper.
                     The node changes a value outside the configured range (`minSessionTimeout` to
                     `http.session.max`, by default 4 s to 1 h) to the nearest allowed one. The
                     default is `maxSessionTimeout` (40 s). That is also the longest timeout while
                     the ensemble has 100,000 sessions or more.
-                  $ref: '#/components/schemas/Duration'
+                  $ref: '#/components/schemas/Lifetime'
       responses:
         '201':
-          description: >-
-            The session, with the timeout that was granted. If a bare number of seconds was cut to a
-            limit, as with `{"timeout":10000}`, the response has `Aviary-Warning`.
+          description: The session, with the timeout that was granted.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
             Location: {$ref: '#/components/headers/location'}
-            Aviary-Warning: {$ref: '#/components/headers/warning'}
           content:
             application/json:
               schema:
@@ -3100,11 +3125,11 @@ paths:
       operationId: readLock
       summary: The holders of a lock, and its queue.
       description: |
-        This is an ordinary read, which may be stale. But if the session in `Aviary-Session` is among
-        the `holders`, the node confirms that with a quorum first, as for a read of the entry.
+        If the session in `Aviary-Session` is among the `holders`, the node confirms that with a
+        quorum first, even for a local read.
 
         With a wait and `If-None-Match`, the request waits until the tag changes. The response is
-        404 until a client has requested the lock for the first time.
+        404 with `ETag: "0"` until a client has requested the lock for the first time.
       parameters:
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'
@@ -3943,7 +3968,7 @@ components:
       in: path
       required: true
       description: |
-        The znode's path without its first slash. It may contain slashes, and is empty for the root.
+        The znode's path without its first slash. It may contain slashes, and is empty for the root. Only a read may have a slash at its end.
         It is percent-decoded once, and `%2F` works like a slash. A `+` is a plus sign.
       schema: {type: string}
       example: example
@@ -4134,7 +4159,7 @@ components:
       name: ttl
       in: query
       description: The TTL of the new znode. Implies the mode `persistent-with-ttl`.
-      schema: {$ref: '#/components/schemas/Duration'}
+      schema: {$ref: '#/components/schemas/Lifetime'}
     wait:
       name: wait
       in: query
@@ -4196,7 +4221,8 @@ components:
       description: |
         For a znode as bytes, `"<mzxid>"`; as JSON, `"<mzxid>.<pzxid>.<aversion>"`. For children,
         `"c<pzxid>.<mzxid>.<aversion>"`. For an ACL, `"a<czxid>.<aversion>"`. For a lock or
-        election, `"l<pzxid>.<hash of the values>"`. The tag of the cluster is weak.
+        election, `"l<pzxid>.<hash of the values>"`. In an ensemble that 0.9 or later has created, these
+        end with `@` and its name, which a condition may leave out. The tag of the cluster is weak.
       schema: {type: string}
     location:
       description: An absolute path, already percent-encoded.
@@ -4207,9 +4233,6 @@ components:
     preferenceApplied:
       description: '`wait=<seconds>`: the wait that was granted.'
       schema: {type: string, pattern: '^wait=[0-9]+([.][0-9]{3})?$'}
-    warning:
-      description: For people; present if the request has not done all that it probably meant.
-      schema: {type: string}
     condition:
       description: |
         `version` if a ZooKeeper server is the leader. It cannot compare tags, so it has compared
@@ -4543,7 +4566,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/DifferentZnode'}
         except:
-          description: The paths that a rollback leaves out. Missing if there are none.
+          description: The paths that are left out. Missing if there are none.
           type: array
           items: {$ref: '#/components/schemas/Path'}
         exceptNotFound:
@@ -4567,7 +4590,8 @@ components:
         writes:
           description: >-
             How often the value was written since the earlier state, if that is at least 10 times. For
-            an import of JSON lines, all writes of the znode count.
+            an import of JSON lines, all writes count, but only of a whole number that would go back, and
+            that has had more than one write in each hour of its life.
           type: integer
     DifferentZnode:
       type: object
@@ -4619,9 +4643,7 @@ components:
           description: How many ACLs were set.
           type: integer
         warning:
-          description: >-
-            Present if a restored queue may lose its order, because of the leader's kind, or if a
-            subtree was pruned because the snapshot lacks its path.
+          description: Present if a restored queue may lose its order, because the leader is ZooKeeper.
           type: string
         kept:
           description: How many znodes still differ. A dry run lists them.
@@ -4656,7 +4678,7 @@ components:
         mode: {enum: [persistent, ephemeral, container, persistent-with-ttl], default: persistent}
         ttlMs: {type: integer, minimum: 1}
         acl:
-          description: If missing, an existing znode keeps its ACL, and a new znode is open to all.
+          description: If missing, an existing znode keeps its ACL, and a new znode gets its parent's.
           allOf: [{$ref: '#/components/schemas/ACL'}]
         type:
           description: >-
@@ -4687,11 +4709,13 @@ components:
       description: A parameter without a value is true. `True`, `yes`, `1` and their opposites work too.
       type: boolean
     Duration:
-      description: >-
-        `30s`, `500ms`, `1h30m`, `7d`, or a number of seconds. In a JSON body, the node also
-        accepts this number without quotes.
+      description: '`30s`, `500ms`, `1h30m`, `7d`, or a number of seconds.'
       type: string
       pattern: '^[0-9][0-9A-Za-z. ]*$'
+    Lifetime:
+      description: How long something lives, with a unit, as in `30s`, `500ms`, `1h30m` or `7d`.
+      type: string
+      pattern: '^[0-9][0-9A-Za-z. ]*[A-Za-z]$'
     Mode:
       enum: [persistent, ephemeral, container, persistent-with-ttl]
     Stat:
@@ -4750,7 +4774,7 @@ components:
         base64: {type: string, contentEncoding: base64}
         acl: {$ref: '#/components/schemas/ACL'}
         mode: {$ref: '#/components/schemas/Mode'}
-        ttl: {$ref: '#/components/schemas/Duration'}
+        ttl: {$ref: '#/components/schemas/Lifetime'}
     Children:
       type: object
       required: [path, children, next, stat]
@@ -4810,7 +4834,7 @@ components:
         sequential: {type: boolean}
         parents: {type: boolean}
         acl: {$ref: '#/components/schemas/ACL'}
-        ttl: {$ref: '#/components/schemas/Duration'}
+        ttl: {$ref: '#/components/schemas/Lifetime'}
     TransactionResult:
       type: object
       required: [op, path, status]
@@ -5779,6 +5803,9 @@ components:
         - bad-issuer
         - needs-upgrade
         - has-own-value
+        - in-use
+        - open-acl
+        - mixed-queue
         - access-not-replicated
         - name-exists
         - no-name
