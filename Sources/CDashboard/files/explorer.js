@@ -45,7 +45,7 @@ export function explorer(signal, publicTop) {
     const { children = 0, bytes = 0, mode = 'persistent', preview = '', note } = folders.details.get(path) ?? {}
     const onclick = (/** @type {any} */ event) => event.target.matches('.twist') ? toggle(path) : choose(path)
     return h(path === active ? 'div.active' : 'div', {
-      id, role: 'treeitem', 'data-key': path, title: name, onclick, 'aria-label': name, 'aria-level': level,
+      id, role: 'treeitem', 'data-key': path, title: name, onclick, 'aria-level': level,
       'aria-selected': `${path === selected}`, 'aria-expanded': children > 0 && `${folders.open.has(path)}`,
     },
     h('span.indent', ' '.repeat(2 * Math.min(level - 1, 8))), h('span.twist'), h('span.name', revealLine(name)),

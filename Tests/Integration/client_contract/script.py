@@ -129,9 +129,6 @@ class _Exchange(socketserver.StreamRequestHandler):
             return "cut"
         if not is_lock or method != "GET":
             return "node"
-        if "linearizable" in target:
-            address.confirmations += 1
-            return "electing" if step == "isolated" and address.confirmations <= 2 else "node"
         if address.cut_connection:
             address.cut_connection.close()
         is_honest = step in ("handing", "cut")
@@ -139,6 +136,9 @@ class _Exchange(socketserver.StreamRequestHandler):
             if not is_honest:
                 self.delete(target.partition("?")[0].replace("/locks/", "/znodes/"))
             self.release()
+        if "linearizable" in target:
+            address.confirmations += 1
+            return "electing" if step == "isolated" and address.confirmations <= 2 else "node"
         return "node" if is_honest else "first"
 
     def release(self):

@@ -133,7 +133,7 @@ def test_reads_writes_and_documents(clients, ensemble):
         assert live.says() is None
         written = client("document", odd, '{"a":"x","db":{"pool":1}}', '{"a":null,"db":{"pool":2}}')
         assert written.ends() == [{"db": {"pool": 2}}]
-        eventually(lambda live=live: live.values[-1] == {"db": {"pool": "2"}}, live)
+        eventually(lambda live=live: live.values[-1] == {"db": {"pool": 2}}, live)
         client("delete", top).ends()
         eventually(lambda live=live: live.values[-1] is None, live)
         # A missing document is waited for, and not asked for again and again.

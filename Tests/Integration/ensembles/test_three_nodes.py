@@ -114,8 +114,8 @@ def test_without_a_quorum_a_write_says_so_and_changes_nothing(make_ensemble):
         503, "no-quorum", "electing", outcome="not-applied"
     )
     assert problem["retryable"] is True
-    survivor.http.get(znode("/before", consistency="linearizable")).expect(503)
-    assert survivor.http.get(znode("/before")).expect(200).json["text"] == "1"
+    survivor.http.get(znode("/before")).expect(503)
+    assert survivor.http.get(znode("/before", consistency="local")).expect(200).json["text"] == "1"
     assert survivor.http.get("/livez").status == 200
     assert survivor.http.get("/readyz").status == 503
     assert survivor.cluster()["healthy"] is False

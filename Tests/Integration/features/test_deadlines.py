@@ -30,6 +30,8 @@ def _alone(ensemble):
 
 def test_a_request_ends_at_its_deadline(ensemble):
     session = ensemble.wait_sessions().followers()[0].http.post("/v1/sessions").json["token"]
+    ensemble.leader().http.put(znode("/late")).expect(201)
+    ensemble.wait_equal()
     with _alone(ensemble) as http:
         http.post("/v1/locks/l", Aviary_Session=session, Request_Timeout="300ms").problem(503, "no-quorum")
         renewal = f"/v1/sessions/{session[:16]}/keepalive?timeout=300ms"
@@ -39,7 +41,8 @@ def test_a_request_ends_at_its_deadline(ensemble):
         http.put(znode("/late"), Request_Timeout="300ms").problem(504, "outcome-unknown")
         assert time.monotonic() - began >= 0.3
         http.get(znode("/", consistency="linearizable", timeout="300ms")).problem(503, "no-quorum")
-        http.get(znode("/", timeout="300ms"), Aviary_Min_Zxid="0000ffff00000001").problem(503, "node-behind")
+        local = znode("/", consistency="local", timeout="300ms")
+        http.get(local, Aviary_Min_Zxid="0000ffff00000001").problem(503, "node-behind")
         http.post("/v1/sessions", Request_Timeout="300ms").problem(504, "outcome-unknown")
 
 
@@ -69,8 +72,9 @@ def test_a_node_that_is_cut_off_serves_only_for_max_stale(ensemble):
         eventually(lambda: http.get(znode("/", maxStale="2s")).status != 200, "the state is too old")
         http.get(znode("/", maxStale="2s")).problem(503, "too-stale")
         cut_off = time.monotonic() - began
-        assert int(http.get(znode("/")).expect(200).headers["Aviary-Age-Ms"]) >= 1_000 * (cut_off - 0.1)
-    eventually(lambda: int(http.get(znode("/")).headers["Aviary-Age-Ms"]) < 1_500, "the age drops")
+        local = znode("/", consistency="local")
+        assert int(http.get(local).expect(200).headers["Aviary-Age-Ms"]) >= 1_000 * (cut_off - 0.1)
+    eventually(lambda: int(http.get(local).headers["Aviary-Age-Ms"]) < 1_500, "the age drops")
 
 
 def test_max_stale_of_zero_sees_every_acknowledged_write(ensemble):

@@ -28,7 +28,7 @@ def test_a_node_that_is_cut_off_does_not_confirm_a_lock_that_has_passed_on(make_
         assert "position" not in behind.http.get(f"{old_entry}?consistency=local").expect(200).json
         behind.http.get(f"{old_entry}?timeout=500ms").expect(503)
         behind.http.get(f"{old_entry}?timeout=500ms&wait=30s").expect(503)
-        assert behind.http.get(new_entry).expect(200).json["position"] == 1
+        assert behind.http.get(f"{new_entry}?consistency=local").expect(200).json["position"] == 1
     finally:
         leader.process.resume()
         other.process.resume()

@@ -61,7 +61,7 @@ def test_another_encoding_is_named(running, tmp_path, encoding):
     (file := tmp_path / "saved.properties").write_bytes(line)
     for method, target in [("PUT", "tree/o"), ("PUT", "documents/o"), ("POST", "transactions")]:
         refusal = running.http.request(method, f"/v1/{target}", line).problem(400, "bad-request")
-        assert "save it as UTF-8" in refusal.json["detail"]
+        assert "save it as UTF-8" in refusal["detail"]
     for words in [
         ("get", "/", "--token", f"@{file}"),
         ("apply", "/o", file, "-y"),
@@ -103,7 +103,7 @@ def test_an_unclear_password_is_refused_with_its_line(node, value, cause):
         ("forceSync=no\nlocalSessionsEnabled=true", "has no effect"),
         ("log.dirs=/tmp/kafka", "is not used"),
         ('tickTime="2000"  # ms', "is read without"),
-        ("backup.interval=24\nhistory.retention.time=30", "means 24 seconds"),
+        ("backup.interval=24\nhistory.retention.time=30d", None),
         (LINE, "stands alone"),
         (LINE + "\nmyid=1\npeerType=observer", "peerType: is ignored"),
     ],

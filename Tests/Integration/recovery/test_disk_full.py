@@ -272,7 +272,8 @@ def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, 
         before = load.acknowledged
         eventually(lambda: load.acknowledged > before + 100, "the others go on", 60)
         # It serves what it has, and refuses the rest with words.
-        assert full.http.get(znode("/kept", raw=True)).expect(200).body == b"before"
+        kept = znode("/kept", raw=True, consistency="local")
+        assert full.http.get(kept).expect(200).body == b"before"
         full.http.delete(znode("/kept")).problem(507, "no-space", outcome="not-applied")
         full.http.get(znode("/kept", consistency="linearizable")).problem(
             503, "no-quorum", "electing"

@@ -63,11 +63,13 @@ def test_groups_filter_and_details(page):
     examine(page, "api")
 
 
-def test_each_copied_command_works(stage, page):
+def test_each_copied_command_works(stage, page, tmp_path):
+    snapshot = tmp_path / "snapshot"
+    snapshot.write_bytes(stage.http.get(f"/v1/snapshots/{stage.zxid}").expect(200).body)
     copied = page.evaluate(COPY_ALL)
     refusals = {}
     for operation in OPERATIONS:
-        values = stage.prepare(operation) | {"file": str(stage.snapshot)}
+        values = stage.prepare(operation) | {"file": str(snapshot)}
         values["aviary_token"] = token_of("bob")
         known = {
             name.removeprefix("Aviary-").replace("-", "_").upper(): value

@@ -31,7 +31,7 @@ def node(make_shared_ensemble, tmp_path_factory):
 @pytest.fixture
 def top(node, request):
     path = f"/team/{request.node.name.split('_')[1]} {ODD}"
-    content = {"db": {"host": MARKUP, "pool": "20"}, ODD: '{"limit":5}'}
+    content = {"db": {"host": MARKUP, "pool": 20}, ODD: '{"limit":5}'}
     node.http.put("/v1/documents" + quote(path), content, **BOB).expect(200)
     return path
 
@@ -48,7 +48,7 @@ def enter(node, visit):
 
 
 def document(node, path):
-    answer = node.http.get("/v1/documents" + quote(path), **BOB)
+    answer = node.http.get(f"/v1/documents{quote(path)}?values=text", **BOB)
     return answer.json if answer.status == 200 else None
 
 
@@ -130,12 +130,14 @@ def test_upload_and_download(node, top, enter):
         finish(page, "Continue", *buttons)
 
     upload("document", '{"db": {"pool": 30}}\r\n'.encode("utf-16"), "Upload")
-    upload("value", MARKUP.encode(), "Upload")
     with page.expect_download() as download:
         press(page, "Download")
         finish(page, "Download")
-    saved = json.loads(download.value.path().read_text())
-    assert (saved["."], saved["db"]) == (MARKUP, {"host": MARKUP, "pool": 30})
+    assert json.loads(download.value.path().read_text())["db"] == {"host": MARKUP, "pool": 30}
+    page.get_by_role("treeitem", name="db").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(f"{top}/db")
+    upload("value", MARKUP.encode(), "Upload")
+    assert document(node, top)["db"]["."] == MARKUP
     upload("child", bytes(range(256)))
     expect(page.locator("pre.hex")).to_be_visible()
     with page.expect_download() as download:

@@ -47,8 +47,8 @@ SHOWN_BY = {
     "WriteSummary+Text.swift": ("history",),
     "YAMLFile.swift": ("diff", "apply"),
 }
-# Options of systemctl and Helm, and texts in which "aviary" begins no command.
-NOT_OURS = {"--now", "--quiet", "--set"}
+# Options of curl, etcdctl, systemctl and Helm, and texts in which "aviary" begins no command.
+NOT_OURS = {"--data-binary", "--keys-only", "--now", "--quiet", "--set"}
 NOT_OURS |= {f"aviary {word}" for word in ("env", "keeps", "peer", "session", "works")}
 
 

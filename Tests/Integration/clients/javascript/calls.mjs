@@ -30,9 +30,9 @@ const page = () => new Response('Back soon', { status: 404 })
 
 scenario('writing back changes no number', async (a, path) => {
   const texts = { id: '1234567890123456789', version: '1.10', hash: '12e345', list: '[1.0,18446744073709551615]' }
-  await a.putDocument(path, texts)
+  for (const [name, text] of Object.entries(texts)) await a.set(`${path}/${name}`, text)
   await a.updateDocument(path, old => a.getDocument(path).then(() => ({ ...old, more: 1 })))
-  deepEqual((await a.getDocument(path)).value, { ...texts, more: '1' })
+  deepEqual((await a.getDocument(path, { values: 'text' })).value, { ...texts, more: '1' })
 })
 
 scenario('a copy of a configuration keeps its numbers', async (a, path) => {
@@ -72,7 +72,7 @@ scenario('updates lose no change', async (a, path) => {
     a.update(`${path}/a`, old => `${Number(old?.text ?? 0) + 1}`),
     a.updateDocument(`${path}/b`, async old => ({ n: (old?.n ?? 0) + 1 })),
   ]))
-  deepEqual((await a.getDocument(path)).value, { a: '4', b: { n: '4' } })
+  deepEqual((await a.getDocument(path)).value, { a: 4, b: { n: 4 } })
 })
 
 scenario('transactions create parents', (a, path) => a.transaction(['create', 'put'].map(op => ({ op, path: `${path}/${op}/x` }))))

@@ -20,7 +20,8 @@ const readerOf = sender => new Reader(sender, '/v1/documents/a', {})
 function script(...answers) {
   const asked = []
   globalThis.fetch = async (url, { headers }) => {
-    asked.push(new URL(url).searchParams.get('consistency') ?? headers.get('Aviary-Min-Zxid'))
+    const stated = new URL(url).searchParams.get('consistency')
+    asked.push(stated === 'local' ? headers.get('Aviary-Min-Zxid') : stated)
     return answers.shift()
   }
   return asked
@@ -123,9 +124,8 @@ test('a start with a cache loads and calls back', async () => {
   rmSync(folder, { recursive: true })
 })
 
-test('the default fills missing keys, and text in its place gives a warning', async () => {
+test('the default fills missing keys', async () => {
   const options = { default: { beta: false, db: { pool: 1 } }, fill: true }
   const { value, warnings } = await load('{"beta":"false","db":{"host":"a"}}', options)
-  deepEqual([value, warnings], [{ beta: 'false', db: { host: 'a', pool: 1 } }, ['values']])
-  deepEqual((await load('{"beta":"false"}', options, 'text')).warnings, [])
+  deepEqual([value, warnings], [{ beta: 'false', db: { host: 'a', pool: 1 } }, []])
 })

@@ -17,7 +17,7 @@ function record() {
   const seen = { polled: new Set(), rung: [] }
   globalThis.fetch = (url, request) => {
     const { pathname, searchParams } = new URL(url)
-    if (searchParams.get('consistency') === 'local') {
+    if (searchParams.has('consistency')) {
       if (searchParams.has('wait')) seen.polled.add(pathname)
       else seen.rung.push(pathname)
     }

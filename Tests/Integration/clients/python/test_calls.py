@@ -26,13 +26,13 @@ def test_numbers_survive(client, path, text):
     assert dumps(copy.deepcopy(loads(text))) == text
     client.set(f"{path}/n", text)
     client.update_document(path, lambda old: old | {"new": 1})
-    assert client.get_document(path).value == {"n": text, "new": "1"}
+    assert client.get_document(path, values="text").value == {"n": text, "new": "1"}
 
 
 def test_a_number_survives_a_float_field(client, path):
     client.set(f"{path}/n", "1.10")
     client.update_document(path, lambda old: {"n": float(old["n"])})
-    assert client.get_document(path).value == {"n": "1.10"}
+    assert client.get_document(path, values="text").value == {"n": "1.10"}
 
 
 def test_an_async_decoder_is_refused(client, path):
@@ -52,7 +52,7 @@ def test_updates_lose_nothing(client, path):
         list(pool.map(count, range(12)))
     pytest.raises(TypeError, client.update, f"{path}/a/b", lambda _: None)
     pytest.raises(TypeError, client.update_document, path, lambda _: None)
-    assert client.get_document(path).value == {"a": {"b": "12"}, "d": {"n": "12"}}
+    assert client.get_document(path).value == {"a": {"b": 12}, "d": {"n": 12}}
 
 
 def test_likely_mistakes_get_warnings(client, path):

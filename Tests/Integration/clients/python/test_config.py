@@ -77,7 +77,7 @@ def test_the_cache_of_the_command_serves_without_nodes(client, url, path, tmp_pa
     aviary.run("exec", path, *options, "--", "true").check_returncode()
     with Aviary(down) as other:
         config = other.config(path, cache=file)
-        assert (config.value, config.loaded(30), config.current) == ({"n": "1"}, {"n": "1"}, False)
+        assert (config.value, config.loaded(30), config.current) == ({"n": 1}, {"n": 1}, False)
 
 
 def test_a_missing_document_deletes_the_cache(client, url, path, tmp_path):
@@ -101,7 +101,7 @@ def test_a_refused_token_and_its_replacement(make_ensemble, tmp_path):
         token.write_text(access.token_of("app"))
         client.set("/app/n", "1")
         token.unlink()
-        eventually(lambda: config.value == {"n": "1"}, "it recovers")
+        eventually(lambda: config.value == {"n": 1}, "it recovers")
         pytest.raises(AviaryError, client.set, "/app/n", "x" * 20_000_000).match("too-large")
 
 
@@ -118,7 +118,7 @@ def test_a_start_without_a_quorum_or_a_cache(make_ensemble):
         ensemble[2].kill()
         ensemble[3].kill()
         config = client.config("/app")
-        assert (config.loaded(30), config.current) == ({"n": "1"}, False)
+        assert (config.loaded(30), config.current) == ({"n": 1}, False)
 
 
 def test_a_patch_follows_a_refused_document(client, path):
@@ -142,10 +142,10 @@ def test_a_blocked_callback_ends_current(client, path, monkeypatch):
         client.set(f"{path}/n", "2")
         with monkeypatch.context() as later:
             later.setattr(time, "time", lambda now=time.time: now() + 31)
-            assert (config.value, config.current) == ({"n": "1"}, False)
+            assert (config.value, config.current) == ({"n": 1}, False)
     finally:
         release.set()
-    eventually(lambda: config.current and config.value == {"n": "2"}, "it goes on")
+    eventually(lambda: config.current and config.value == {"n": 2}, "it goes on")
 
 
 def test_a_decoder_that_exits_refuses(client, path):
@@ -176,7 +176,7 @@ def test_a_start_with_a_cache_loads_and_calls_back(client, path, tmp_path, port)
     eventually(lambda: heard == [80], "the callback has run")
 
 
-def test_the_default_mode_and_missing_keys(url, path, monkeypatch, caplog):
+def test_the_default_mode_and_missing_keys(url, path, monkeypatch):
     default = {"beta": False, "db": {"host": "a", "pool": 1}}
     monkeypatch.setenv("AVIARY_VALUES", "exact")
     with Aviary(url) as client:
@@ -185,11 +185,9 @@ def test_the_default_mode_and_missing_keys(url, path, monkeypatch, caplog):
         value = client.config(path, default, fill=True).loaded()
         assert value == {"beta": False, "db": {"host": "1", "pool": 1}}
         assert client.config(path, default, values="text").loaded()["beta"] == "false"
-    assert "Text replaces" not in caplog.text
     monkeypatch.delenv("AVIARY_VALUES")
     with Aviary(url) as client:
         config = client.config(path, default)
         config.loaded()
         client.set(f"{path}/beta", "true")
-        eventually(lambda: config.value["beta"] == "true", "it follows")
-    assert caplog.text.count(f"type at {path}/beta.") == 1
+        eventually(lambda: config.value["beta"] is True, "it follows")

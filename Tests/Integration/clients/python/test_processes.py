@@ -17,7 +17,7 @@ with client.lock(path + "-lock"):
     if not (child := os.fork()):
         {after}
         client.set(path + "/n", "2")
-    while dict(n="2") not in seen:
+    while dict(n=2) not in seen:
         time.sleep(0.01)
     if not child:
         client.close()
@@ -198,6 +198,6 @@ if not os.fork():
     client.set(path + "/n", "2")
     while not config.current:
         time.sleep(0.01)
-    os._exit(config.value != dict(n="2"))
+    os._exit(config.value != dict(n=2))
 assert os.wait()[1] == 0
 """)

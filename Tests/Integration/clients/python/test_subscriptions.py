@@ -41,7 +41,8 @@ def script(monkeypatch):
 
 
 def freshness(request):
-    return request.query["consistency"] or request.headers["Aviary-Min-Zxid"]
+    stated = request.query["consistency"]
+    return request.headers["Aviary-Min-Zxid"] if stated == "local" else stated
 
 
 @pytest.mark.parametrize(("document", "patch", "result"), PATCHES)
