@@ -68,7 +68,8 @@ import Testing
         #expect(body.mode == .persistentWithTTL)
         #expect(body.ttl == .seconds(60))
         #expect(body.acl == [ACL([.read, .admin], .anyone)])
-        #expect(try self.body(ContentTests.envelope, #"{"text":"ä","ttl":5}"#).ttl == .seconds(5))
+        #expect(
+            try self.body(ContentTests.envelope, #"{"text":"ä","ttl":"5s"}"#).ttl == .seconds(5))
         #expect(try self.body(ContentTests.envelope, "{}").data == [])
     }
 

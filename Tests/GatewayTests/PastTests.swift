@@ -169,13 +169,13 @@ import Testing
             let at = try #require(last.headers["Aviary-Zxid"])
             for number in 0..<8 { await lone.send(.put, "/v1/znodes/p/\(number)", "short") }
             var sizes: [Int] = []
-            var target = "/v1/children/p?at=\(at)&include=data"
+            var target = "/v1/children/p?at=\(at)&include=data&limit=100"
             while true {
                 let page = await lone.get(target)
                 #expect(page.children.allSatisfy { $0["text"] == .text(long) })
                 sizes.append(page.children.count)
                 guard let next = page.json["next"]?.text else { break }
-                target = "/v1/children/p?at=\(at)&include=data&cursor=\(next)"
+                target = "/v1/children/p?at=\(at)&include=data&limit=100&cursor=\(next)"
             }
             #expect(sizes == [5, 3])
         }

@@ -15,7 +15,11 @@ def moment(ensemble):
 
 def read(ensemble, path=CONFIG):
     with ensemble.client() as http:
-        return http.get(document(path, consistency="linearizable")).expect(200).json
+        return http.get(document(path, values="text")).expect(200).json
+
+
+def entries(ensemble, lock):
+    return ensemble.run("ls", lock).split()
 
 
 def write(ensemble, *arguments):

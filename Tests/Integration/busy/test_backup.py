@@ -44,7 +44,7 @@ def test_a_subtree_is_exported_and_copied(shared, tmp_path):
 
 
 @pytest.mark.parametrize("path", ["/app", "/"])
-def test_a_subtree_in_use_is_restored_with_a_warning(busy, tmp_path, path):
+def test_a_subtree_in_use_is_restored_only_by_a_person(busy, tmp_path, path):
     backup = take_snapshot(busy, tmp_path)
     spoil_configuration(busy)
     count = busy.app.count
@@ -53,8 +53,10 @@ def test_a_subtree_in_use_is_restored_with_a_warning(busy, tmp_path, path):
     assert COUNTER in warnings_in(preview.text), preview.text
     assert QUEUE in warnings_in(preview.text), preview.text
 
+    assert COUNTER in refused(busy.attempt("import", path, backup, *RESTORING))
+
     busy.app.expect(Harm.REWOUND_COUNTER, Harm.REPEATED_JOB, Harm.LOST_JOB)
-    busy.run("import", path, backup, *RESTORING)
+    busy.converse("import", path, backup, *RESTORING, answers="y").succeeded()
     assert read(busy) == SETTINGS
     busy.app.check()
     assert Harm.REWOUND_COUNTER in busy.app.suffered()

@@ -6,7 +6,7 @@ import pytest
 from harness.application import CONFIG, LEADER, SETTINGS
 from harness.client import document
 
-from .steps import read
+from .steps import entries, read
 
 pytestmark = pytest.mark.long
 
@@ -56,10 +56,9 @@ def test_apply_asks_again_if_its_difference_has_changed(shared, tmp_path, answer
     assert read(shared)["color"] == color
 
 
-def test_the_entries_of_locks_in_a_file_are_skipped(shared, agree, tmp_path):
+def test_a_saved_file_has_no_entries_of_locks(shared, agree, tmp_path):
     whole = json.loads(shared.run("get", "/app", "--recursive", "--format", "json"))
-    (entry,) = read(shared, LEADER)
-    assert entry in whole["leader"]
+    assert entries(shared, LEADER) and whole["leader"] == {}
     shared.app.check()
     difference = shared.attempt("diff", "/app", saved(tmp_path / "app.json", json.dumps(whole)))
     assert difference.returncode == 1, difference.stderr
@@ -73,7 +72,7 @@ def test_the_entries_of_locks_in_a_file_are_skipped(shared, agree, tmp_path):
 def test_environments_are_merged_and_pruned(shared, agree, tmp_path):
     base = saved(tmp_path / "base.yaml", "db:\n  host: a\n  pool: 5\n")
     prod = saved(tmp_path / "prod.yaml", "db:\n  pool: 50\n")
-    agree(shared, "apply", CONFIG, base, prod, "--prune")
+    agree(shared, "apply", CONFIG, base, prod, "--prune", "--retype")
     assert read(shared) == {"db": {"host": "a", "pool": "50"}}
 
 

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from harness.application import CONFIG, COUNTER, HEARTBEAT, IN_USE, QUEUE, SETTINGS, Harm
+from harness.application import CONFIG, COUNTER, HEARTBEAT, IN_USE, QUEUE, SETTINGS
 from harness.client import znode
 from harness.waiting import eventually
 from operations.managed import refused
@@ -100,16 +100,12 @@ def test_a_preview_warns_of_what_is_in_use(shared):
 
 
 @pytest.mark.long
-def test_a_script_gets_the_warnings_on_standard_error(busy):
+def test_a_script_rewinds_nothing_that_is_in_use(busy):
     good = moment(busy)
     wait_for_many_writes(busy)
-    busy.app.expect(Harm.REWOUND_COUNTER, Harm.REPEATED_JOB, Harm.LOST_JOB)
     ended = busy.attempt("rollback", "/app", "--to", good, "--yes")
-    warnings = warnings_in(ended.stderr)
-    assert COUNTER in warnings and QUEUE in warnings, ended.stderr
-    assert not warnings_in(ended.stdout)
-    # `--yes` approves only the preview's difference, which the next write outdates.
-    assert ended.returncode == 0 or (ended.returncode == 65 and "--except" in ended.stderr)
+    assert ended.returncode == 65 and "--except" in ended.stderr
+    assert COUNTER in ended.stderr and QUEUE in ended.stderr, ended.stderr
 
 
 @pytest.mark.long

@@ -18,7 +18,7 @@ from operations.administrator import commands_in
 from operations.managed import refused
 from operations.recommended import start
 
-from .steps import read
+from .steps import entries, read
 
 pytestmark = pytest.mark.long
 
@@ -106,7 +106,7 @@ def test_there_is_no_leader(busy):
 
 
 def test_the_holder_of_a_lock_is_found(shared):
-    (entry,) = read(shared, LEADER)
+    (entry,) = entries(shared, LEADER)
     ended = shared.attempt("lock", LEADER, "--no-wait", "--", "true")
     assert ended.returncode == 75 and entry in ended.stderr, ended.stderr
 
@@ -139,7 +139,7 @@ def test_lost_writes_are_imported(busy):
     node.run("recovery", "approve", "--reason", "too early", "--yes")
     place = place_of_lost_writes(node)
     assert "/orders/1" in node.run("import", "/", place, "--on-conflict", "skip", "--dry-run")
-    node.run("import", "/", place, "--on-conflict", "skip")
+    busy.converse("import", "/", place, "--on-conflict", "skip", on=node, answers="y").succeeded()
     assert read(busy, "/orders") == ORDERS
 
 
@@ -154,7 +154,7 @@ def test_most_nodes_are_held(busy, tmp_path):
 
     busy.run("data", "restore", survivor.data, "--output", tmp_path / "saved")
     (snapshot,) = tmp_path.glob("saved/version-2/snapshot.*")
-    busy.run("import", "/", snapshot, "--on-conflict", "skip")
+    busy.converse("import", "/", snapshot, "--on-conflict", "skip", answers="y").succeeded()
     (survivor.data / "version-2").rename(tmp_path / "moved")
     start(survivor)
     assert survivor.run("get", "/late") == "paid"

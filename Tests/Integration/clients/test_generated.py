@@ -34,6 +34,8 @@ HARMLESS = (
     "Default to typing.Any",
     # Every schema gets its class nevertheless; a test checks this.
     "Failed to get the schema name: null",
+    # The parameter `except` has no class. In Python, it is called `var_except`.
+    "Except (reserved word) cannot be used as model name",
 )
 
 

@@ -20,7 +20,7 @@ def test_a_job_is_silent_only_if_its_period_has_begun(cli, top):
     cli.run("set", f"{top}/last-run", "0")
     assert "still held by" in cli.run("lock", top, "--", "aviary", *job(top, "false")).stderr
     cli.run("set", f"{top}/last-run", str(int(time.time() + 8 * 3600) * 1000))
-    assert "clocks" in cli.run("lock", top, "--once-per", "1h", "--", "false").stderr
+    assert "clocks" in cli.run("lock", top, "--once-per", "1h", "--", "false", status=70).stderr
 
 
 @pytest.mark.parametrize("program", ["missing", "./plain", "./windows", "/"])

@@ -71,7 +71,7 @@ def test_a_blank_does_not_make_a_string(cli, http, top, tmp_path):
 
 
 def test_a_lock_does_not_switch_off_the_check(cli, http, top):
-    locked = ["lock", f"{top}/beta", "--", cli.binary]
+    locked = ["lock", f"{top}/beta", "--", "aviary"]
     cli.run(*locked, "set", f"{top}/beta", "False", status=65)
     cli.run(*locked, "set", f"{top}/beta", "true")
     assert http.get(document(top)).json["beta"] is True

@@ -51,7 +51,7 @@ class TestChildren:
         for name in "abccba" * 2:
             http.put(znode(f"{base}/{name}")).expect(200)
             etag = http.get(children(base, include="data")).etag
-            ends.append(int(etag.strip('"').rpartition(".")[2], 16))
+            ends.append(int(etag.partition("@")[0].rpartition(".")[2], 16))
         assert ends == sorted(set(ends))
 
     @pytest.mark.parametrize("query", ["limit=0", "limit=10001", "limit=x", "cursor=%21"])

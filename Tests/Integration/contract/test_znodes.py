@@ -105,7 +105,7 @@ class TestWriting:
         )
         assert created.json["path"] == base + "/a b+c"
         assert created.zxid == created.json["zxid"]
-        assert created.etag == f'"{created.json["stat"]["mzxid"]}"'
+        assert created.etag.startswith(f'"{created.json["stat"]["mzxid"]}@')
         replaced = http.put(created.headers["Location"], b"22").expect(200)
         assert replaced.json["stat"]["version"] == 1
         assert replaced.json["stat"]["dataLength"] == 2

@@ -414,6 +414,10 @@ def test_writes_of_a_broken_connection_are_settled_when_the_node_is_back(network
             return client.get("/v1/node").expect(200).json
 
     epoch = node(leader)["epoch"]
+    # A creation would wait for a confirmation before it is sent.
+    with member.client() as client:
+        for path in ("/patient", "/contested"):
+            client.put(znode(path)).expect(201)
     network.drop(member.id, leader.id)
     with network.at():
         patient, impatient = (
@@ -426,10 +430,10 @@ def test_writes_of_a_broken_connection_are_settled_when_the_node_is_back(network
     eventually(lambda: node(member)["queues"]["writesPending"] == 2, "both are on their way")
     impatient.close()
     with leader.client() as client:
-        client.put(znode("/contested"), "new").expect(201)
+        client.put(znode("/contested"), "new").expect(200)
     eventually(lambda: not node(member)["synchronized"], "the connection is given up", 3 * PROMISE)
     network.heal(member.id, leader.id)
-    assert patient.getresponse().status == 201
+    assert patient.getresponse().status == 200
     assert node(leader)["epoch"] == epoch
     eventually(lambda: node(member)["queues"]["writesPending"] == 0, "neither is left")
     leader.kill()

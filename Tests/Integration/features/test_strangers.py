@@ -216,7 +216,7 @@ def test_a_long_acl_with_many_children_loses_no_history(node):
     node.http.put(acl("/a"), [everybody, long]).problem(400, "bad-acl")
     long["id"] = long["id"][:16_000]
     node.http.put(acl("/a"), [everybody, long]).expect(200)
-    operations = [{"op": "create", "path": f"/a/{number}"} for number in range(2_200)]
+    operations = [{"op": "create", "path": f"/a/{n}", "acl": [everybody]} for n in range(2_200)]
     with node.client(timeout=60) as client:
         client.post("/v1/transactions", {"operations": operations}).expect(200)
     restart(node)

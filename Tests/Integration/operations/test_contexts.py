@@ -27,7 +27,7 @@ def test_a_context_keeps_two_ensembles_apart(make_ensemble, tmp_path):
     run("context", "use", "prod")
     assert "Ensemble: prod." in run("status")
     assert "prod at http://" in run("whoami") and "write:/app" in run("whoami")
-    assert "did you mean" in run("get", "/app", AVIARY_ENDPOINT=addresses["stage"])
+    assert "did you mean" in run("get", "/app", AVIARY_ENDPOINT=addresses["stage"], status=64)
     assert "replaces" in run("get", "/app", status=77, AVIARY_TOKEN=token_of("stage"))
     exported = {"AVIARY_ENDPOINTS": addresses["stage"], "AVIARY_TOKEN": token_of("stage")}
     assert run("get", "/app", **exported) == "stage"

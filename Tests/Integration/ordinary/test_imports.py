@@ -39,12 +39,11 @@ def test_a_snapshot_lacks_the_path(running, backup, words):
     assert "A snapshot is imported at its own paths" in ended.stderr
 
 
-def test_pruning_still_deletes_what_a_snapshot_lacks(running, backup):
+def test_pruning_deletes_no_path_that_a_snapshot_lacks(running, backup):
     running.http.put(znode("/mistake")).expect(201)
     ended = running.command("import", "/mistake", backup, "--prune")
-    assert ended.returncode == 0
-    assert "warning: The snapshot has no znode at this path" in ended.stderr
-    running.http.get(znode("/mistake")).expect(404)
+    assert ended.returncode == 66
+    running.http.get(znode("/mistake")).expect(200)
 
 
 @pytest.mark.parametrize(("rule", "value"), [("skip", "blue"), ("replace", "red")])

@@ -1,6 +1,7 @@
 """The dashboard's page Access, and signing in with the ensemble's tokens."""
 
 import re
+
 import pytest
 from harness.access import admin_token, bearer, token_of, write_tokens
 from harness.waiting import eventually
@@ -148,7 +149,9 @@ def test_the_tree_marks_a_public_folder(make_ensemble, settings, visit):
         node.http.put(f"/v1/documents/{name}", {"dark": "on"}, **BOB).expect(200)
     node.http.put("/v1/public/flags", **BOB).expect(200)
     page.evaluate("location.hash = '#/tree/flags/dark'")
-    expect(page.get_by_role("treeitem", name=re.compile(r"^flags\b"))).to_contain_text("public")
+    expect(page.get_by_role("treeitem", name=re.compile(r"^\W*flags(?!2)"))).to_contain_text(
+        "public"
+    )
     expect(page.get_by_text("/flags is public")).to_be_visible()
     examine(page, "public-folder")
     page.get_by_role("treeitem", name="flags2").click()

@@ -35,7 +35,7 @@ def test_values_are_live_and_edited_in_place(node, top, enter):
     press(page, "20 number")
     field = page.get_by_label(f"Value of {top}/db/pool")
     field.fill("30")
-    patch(node, top, {ODD: None, "a": "one\r\ntwo", "db": {".": "own", "pool": "25"}})
+    patch(node, top, {ODD: None, "a": "one\r\ntwo", "db": {".": "own", "pool": 25}})
     expect(page.locator("button.leaf")).to_have_text([r"one\r\ntwo", "own", MARKUP])
     expect(field).to_be_focused()
     field.press("Enter")

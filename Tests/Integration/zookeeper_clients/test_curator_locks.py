@@ -13,16 +13,24 @@ def _contend(node, target, **body):
 
 
 @KINDS
-def test_http_waits_for_curator_and_warns(shared, base, curator, command, route):
+def test_http_joins_curator_only_with_its_names(shared, base, curator, command, route):
     node, target = shared[1], f"/v1/{route}{base}"
     eventually(lambda: curator(command, node, base) == "true", "Curator holds it")
-    answer, session = _contend(node, target)
-    assert "two holders" in answer.expect(202).json["warning"]
+    assert "two holders" in _contend(node, target)[0].problem(409, "mixed-queue")["detail"]
+    answer, session = _contend(node, target, names="curator")
+    answer.expect(202)
+    curator("close", node, base)
+    body = {"names": "curator"}
+    node.http.post(f"{target}?wait=15s", body, Aviary_Session=session["token"]).expect(200, 201)
+
+
+@KINDS
+def test_a_queue_that_curator_has_mixed_gets_a_warning(shared, base, curator, command, route):
+    node, target = shared[1], f"/v1/{route}{base}"
+    _contend(node, target)[0].expect(201)
+    curator(command, node, base)
     assert "two holders" in node.http.get(target).json["warning"]
     eventually(lambda: "two holders" in node.process.output(), "the log warns")
-    curator("close", node, base)
-    answer = node.http.post(f"{target}?wait=15s", {}, Aviary_Session=session["token"])
-    assert "warning" not in answer.expect(200, 201).json
 
 
 @KINDS

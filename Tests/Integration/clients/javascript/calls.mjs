@@ -43,13 +43,21 @@ scenario('a copy of a configuration keeps its numbers', async (a, path) => {
   await rejects(a.config(`${path}/none`).loaded(1), { code: 'unavailable' })
 })
 
-scenario('mistaken options get a meaning or a warning', async (a, path, _, t) => {
+scenario('mistaken options get a meaning or an error', async (a, path) => {
   for (const options of ['127.0.0.1:9', { endpoints: '127.0.0.1:9' }]) deepEqual(new Aviary(options).sender.nodes, ['http://127.0.0.1:9'])
-  const { mock } = t.mock.method(console, 'warn', () => {})
-  await a.get(path, { locl: true })
-  await a.set(path, '', { ifMatch: undefined })
-  await a.putDocument(path, { b: undefined }, { ifMatch: '*' })
-  assert.match(mock.calls.map(call => call.arguments).join(), /locl.*ifMatch.*b is undefined/)
+  for (const nodes of ['http://ann:secret@127.0.0.1:9', 'ann:secret@127.0.0.1']) {
+    assert.throws(() => new Aviary({ nodes }), error => error instanceof TypeError && !error.message.includes('secret'))
+  }
+  await a.putDocument(path, { b: 1 })
+  await rejects(a.get(path, { locl: true }), /no option locl/)
+  await rejects(a.register(`${path}/c`, '', { acls: [] }), /no option acls/)
+  await rejects(a.set(`${path}/b`, '2', { ifMatch: undefined }), /ifMatch is undefined/)
+  await rejects(a.update(`${path}/b`, () => '2', { fence: '' }), /fence is ""/)
+  await rejects(a.transaction([{ op: 'set', path: `${path}/b`, ifMatch: undefined }]), /ifMatch is undefined/)
+  await rejects(a.transaction([{ op: 'set', path: `${path}/b`, version: undefined }]), /version of an operation/)
+  await rejects(a.request(`/v1/znodes${path}/b`, { method: 'PUT', headers: { 'If-Match': undefined } }), /If-Match is undefined/)
+  await rejects(a.putDocument(path, { b: undefined }, { ifMatch: '*' }), /b is undefined/)
+  deepEqual((await a.getDocument(path)).value, { b: 1 })
   await rejects(a.set(path, 'x'.repeat(2_000_000)), { code: 'too-large' })
 })
 

@@ -55,11 +55,13 @@ def test_updates_lose_nothing(client, path):
     assert client.get_document(path).value == {"a": {"b": 12}, "d": {"n": 12}}
 
 
-def test_likely_mistakes_get_warnings(client, path):
-    with pytest.warns(RuntimeWarning, match="str or bytes"):
-        client.create(path, {"a": 1})
-    with pytest.warns(RuntimeWarning, match="without a condition"):
-        client.set(path, "", if_match=None)
+def test_likely_mistakes_change_nothing(client, path):
+    pytest.raises(TypeError, client.create, path, {"a": 1})
+    pytest.raises(ValueError, client.set, path, "", if_match=None).match("if_match is None")
+    pytest.raises(ValueError, client.set, path, "", fence=None).match("fence is None")
+    pytest.raises(ValueError, client.update, path, lambda _: "", fence=None).match("fence")
+    assert client.get(path) is None
+    assert "secret" not in str(pytest.raises(ValueError, type(client), "http://a:secret@b").value)
     with pytest.warns(RuntimeWarning, match="without `with`"):
         client.register(path)
 

@@ -54,7 +54,7 @@ def test_an_async_object_serves_many_blocks(client, url, path, kind):
         asyncio.run(aviary.close())
 
 
-def test_a_decorator_warns_if_it_would_protect_nothing(client, path):
+def test_a_decorator_is_refused_if_it_would_protect_nothing(client, path):
     async def coroutine():
         pass
 
@@ -62,7 +62,7 @@ def test_a_decorator_warns_if_it_would_protect_nothing(client, path):
         yield
 
     for function in (coroutine, generator):
-        with pytest.warns(RuntimeWarning, match="use `with` inside the body"):
+        with pytest.raises(TypeError, match="use `with` inside the body"):
             client.lock(path)(function)
 
 
