@@ -368,7 +368,7 @@ def test_sessions_and_ephemerals_of_java_clients_are_the_ensembles(make_ensemble
     eventually(lambda: node.http.get(znode("/mine")).status == 404, "it goes with its session")
 
 
-def test_under_a_java_leader_a_rollback_takes_several_transactions(make_ensemble, kazoo):
+def _led_by_java(make_ensemble):
     ensemble = make_ensemble(("aviary", "java", "java"))
     (node,) = ensemble.aviaries
     if ensemble.leader() is node:
@@ -376,6 +376,11 @@ def test_under_a_java_leader_a_rollback_takes_several_transactions(make_ensemble
         eventually(lambda: ensemble.leader() is not node, "a Java server leads")
         node.start()
         ensemble.wait_ready()
+    return ensemble, node
+
+
+def test_under_a_java_leader_a_rollback_takes_several_transactions(make_ensemble, kazoo):
+    ensemble, node = _led_by_java(make_ensemble)
     http = node.http
     client = kazoo(ensemble.javas[0])
     client.create("/past", b"1")
@@ -403,3 +408,20 @@ def test_under_a_java_leader_a_rollback_takes_several_transactions(make_ensemble
     http.post("/v1/rollbacks", {**body, "atomic": False}, If_Match=dry.etag).expect(200)
     client.sync("/past")
     assert client.get("/past")[0] == b"1"
+    # This leader cannot raise a counter. That matters only for a queue.
+    for folder, is_queue in (("/plain", False), ("/queue", True)):
+        client.delete(client.create(f"{folder}/j-", sequence=is_queue, makepath=True))
+        http.get(znode(folder)).expect(200)
+        removal = http.delete(znode(folder)).expect(204)
+        undone = http.post("/v1/undo", {"zxid": removal.zxid})
+        undone.problem(409, "cannot-undo") if is_queue else undone.expect(200)
+
+
+def test_types_are_written_beside_java_servers(make_ensemble, kazoo):
+    ensemble = _led_by_aviary(make_ensemble)
+    content = {"beta": False, "pin": "1234", "none": None}
+    ensemble[3].http.put("/v1/documents/app", content).expect(200)
+    assert ensemble[3].http.get("/v1/documents/app").json == content
+    client = kazoo(ensemble[1])
+    client.sync("/app")
+    assert client.get("/app/pin")[0] == b"1234"

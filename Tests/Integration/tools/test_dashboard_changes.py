@@ -2,6 +2,7 @@
 
 from urllib.parse import quote
 
+from harness.client import acl, znode
 from playwright.sync_api import expect
 
 from .test_dashboard import examine, finish, press
@@ -66,3 +67,23 @@ def test_an_owner_releases_a_lock_and_sees_authors(node, top, enter):
     finish(page, "Release")
     expect(page.locator(".events td:last-child")).to_have_text(["alice", "bob"])
     assert document(node, top)["lock"] == ""
+
+
+def test_the_history_shows_a_change_of_type(node, top, enter):
+    zxid = patch(node, top, {"db": {"pool": "20"}}).zxid
+    page = enter("tree" + top)
+    press(page, "History")
+    expect(page.locator("article", has_text=zxid)).to_contain_text("number → string")
+
+
+def test_a_copy_into_a_protected_folder_asks(node, top, enter):
+    everything = ["read", "write", "create", "delete", "admin"]
+    entries = [{"scheme": "ip", "id": "127.0.0.1", "perms": everything}]
+    node.http.put(znode("/team/vault"), **BOB).expect(201)
+    node.http.put(acl("/team/vault"), entries, **BOB).expect(200)
+    page = enter("tree" + top)
+    page.once("dialog", lambda question: question.accept())
+    press(page, "Copy")
+    page.get_by_label("New path").fill("/team/vault/copy")
+    finish(page, "Copy")
+    assert node.http.get(acl("/team/vault/copy/db/host"), **BOB).json == entries
