@@ -49,7 +49,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     case leaderFailedBeforeDial, leaderFailedInDiscovery, leaderFailedInSynchronization
     case leaderFailedInTransfer, leaderFailedInBroadcast
     case slowDisksGotLeader, slowPromiseAwaited, leaderOutlivedPauseOfAll, stalledTransferEnded
-    case oneElectionInRegions, leaderStoppedInRegions
+    case oneElectionInRegions, leaderStoppedInRegions, lossyLeaderReplaced
 
     /// The case's name as words.
     package var text: String {

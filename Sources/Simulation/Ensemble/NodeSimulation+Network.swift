@@ -46,6 +46,10 @@ struct SimulatedNetwork {
     var held: [(connection: Int, toLeader: Bool, deliver: () -> Void)] = []
     /// The additional delay of slow links, in milliseconds.
     var slow: [NetworkLink: Int64] = [:]
+    /// The server that loses 30 % of the packets that it sends.
+    var lossy: PeerID?
+    /// Links on which the connections between leaders and learners deliver no data.
+    var mute: Set<NetworkLink> = []
     /// Between regions, in milliseconds. These replace the random delays.
     var roundTrips: [NetworkLink: Int64] = [:]
     /// While a server sends a whole state, its packets reach these servers only every 3 s.
@@ -76,6 +80,15 @@ extension NodeSimulation {
             + (network.slow[link] ?? 0)
     }
 
+    /// How much later a packet arrives because TCP must send it again, after 200 ms and then ever
+    /// more rarely. A packet that waits behind a lost one travels with it.
+    private func retransmissionDelay(_ link: NetworkLink, behind arrival: Int64) -> Int64 {
+        guard network.lossy == link.from, arrival <= now + faults.delay else { return 0 }
+        var delay: Int64 = 0
+        while Int.random(in: 0..<10, using: &random) < 3 { delay = 2 * delay + 200 }
+        return delay
+    }
+
     // MARK: Elections
 
     func notify(_ notification: Notification, from sender: PeerID, to receiver: PeerID) {
@@ -103,7 +116,8 @@ extension NodeSimulation {
         var arrival = now + latency(link)
         // A vote overtakes another only if a connection is replaced, which is a fault.
         if !isChaotic {
-            arrival = max(arrival, network.lastVoteArrivals[link] ?? 0)
+            let previous = network.lastVoteArrivals[link] ?? 0
+            arrival = max(arrival + retransmissionDelay(link, behind: previous), previous)
             network.lastVoteArrivals[link] = arrival
         }
         after(arrival - now) {
@@ -225,7 +239,7 @@ extension NodeSimulation {
     private func send(on number: Int, toLeader: Bool, _ deliver: @escaping () -> Void) {
         guard let connection = network.connections[number], !connection.isBroken else { return }
         let link = connection.link(toLeader: toLeader)
-        if network.blocked.contains(link) {
+        if network.blocked.contains(link) || network.mute.contains(link) {
             if random.oneIn(50) {
                 count(.connectionBrokenSilently)
                 network.connections[number]?.isBroken = true
@@ -238,7 +252,7 @@ extension NodeSimulation {
         let arrival = now + latency(link)
         let earliest =
             toLeader ? connection.lastArrival.toLeader : connection.lastArrival.toLearner
-        let time = max(earliest, arrival)
+        let time = max(earliest, arrival + retransmissionDelay(link, behind: earliest))
         if toLeader {
             network.connections[number]?.lastArrival.toLeader = time
         } else {
