@@ -44,6 +44,8 @@ package struct Peer: Sendable {
     /// The winner that this server has given up in discovery, and the round that elected it. Nil
     /// after the next election.
     private var abandonedWinner: (id: PeerID, round: Int64)?
+    /// The leader that this server has given up together with a quorum, until the next election begins.
+    private var shunned: PeerID?
 
     private var reported: Status?
 
@@ -271,6 +273,7 @@ package struct Peer: Sendable {
             {
                 abandonedWinner = (id: learner.leader, round: logicalClock)
             }
+            shunned = error.isLeftByQuorum ? learner.leader : nil
             if learner.statusPhase == .broadcast {
                 state.leaderlessSince = state.now
                 state.lastLeadershipEnd = nil
@@ -373,7 +376,7 @@ package struct Peer: Sendable {
                 now: state.now)
         }
         state.needsSnapshot = state.integrity != .trusted
-        role = .looking(Election(state, initialVote: initialVote, logicalClock: logicalClock))
+        role = .looking(Election(state, initialVote: initialVote, logicalClock: logicalClock, shunning: shunned.take()))
         reportStatus()
         withElection { election, state in election.checkForDecision(state.now) }
     }

@@ -292,6 +292,8 @@ package struct RoleEnded: Error, Equatable, Sendable {
     package var silentLeader: PeerID?
     /// Whether the chosen leader has only met a better candidate, as in many elections.
     package var isPartOfElection: Bool = false
+    /// Whether a quorum doubts the leader, or has left it.
+    var isLeftByQuorum: Bool = false
 
     init(_ reason: String, successor: PeerID? = nil) {
         self.reason = reason

@@ -37,6 +37,10 @@ struct Election: Sendable {
     /// quorum again. If the members can change, the same is true of an observer, because it can be
     /// a voter without knowing it.
     private let promisesCount: Bool
+    /// The leader that this server has just given up together with a quorum.
+    private let shunned: PeerID?
+    /// Until this time, the word of `shunned` is not enough to follow it again.
+    private let shunsUntil: Milliseconds
 
     private(set) var logicalClock: Int64
     private(set) var proposal: Vote
@@ -86,7 +90,10 @@ struct Election: Sendable {
     ///   - state: This server's state.
     ///   - initialVote: The vote for this server itself; `.none` if it is not a voter.
     ///   - logicalClock: The number of this round.
-    init(_ state: PeerState, initialVote: Vote, logicalClock: Int64) {
+    ///   - shunned: The leader that this server has just given up together with a quorum.
+    init(_ state: PeerState, initialVote: Vote, logicalClock: Int64, shunning shunned: PeerID?) {
+        self.shunned = shunned
+        shunsUntil = state.now + state.timing.electionTimeout
         id = state.id
         quorum = state.ensemble.quorum
         timing = state.timing
@@ -330,7 +337,7 @@ struct Election: Sendable {
     ) {
         if statement.electionEpoch == logicalClock {
             received[sender] = statement
-            if isConfirmedByQuorum(statement, among: received) {
+            if isConfirmedByQuorum(statement, among: received, now) {
                 decision = statement.vote
                 return
             }
@@ -340,8 +347,8 @@ struct Election: Sendable {
         // time, it is enough if the leader itself says that it leads.
         let trustsLeader =
             now >= deadline + timing.leaderTimeout && statement.state == .leading
-            && statement.vote.leader == sender && promisesCount
-        if trustsLeader || isConfirmedByQuorum(statement, among: outOfElection) {
+            && statement.vote.leader == sender && countsItself(for: sender, now)
+        if trustsLeader || isConfirmedByQuorum(statement, among: outOfElection, now) {
             logicalClock = statement.electionEpoch
             decision = statement.vote
         }
@@ -350,7 +357,7 @@ struct Election: Sendable {
     /// Whether a quorum agrees with this statement, and the leader itself says that it leads.
     /// Without the second condition, servers that still follow a dead leader would elect it again.
     private func isConfirmedByQuorum(
-        _ statement: LastVote, among statements: [PeerID: LastVote]
+        _ statement: LastVote, among statements: [PeerID: LastVote], _ now: Milliseconds
     ) -> Bool {
         let supporters = supporters(of: statement, among: statements)
         let leader = statement.vote.leader
@@ -361,7 +368,21 @@ struct Election: Sendable {
                 && quorum.isQuorum(supporters)
         }
         return statements[leader]?.state == .leading
-            && quorum.isQuorum(promisesCount ? supporters.union([id]) : supporters)
+            && quorum.isQuorum(countsItself(for: leader, now) ? supporters.union([id]) : supporters)
+    }
+
+    /// Whether this server may be the one that gives a leader its quorum.
+    private func countsItself(for leader: PeerID, _ now: Milliseconds) -> Bool {
+        promisesCount && (leader != shunned || now >= shunsUntil)
+    }
+
+    /// Whether the candidate asks for others, and these may be able to do without it. Their votes
+    /// and statuses may still be on their way.
+    private var isProposalLastResort: Bool {
+        guard candidateStatuses[proposal.leader]?.canLead == false else { return false }
+        let others = quorum.voters.subtracting(absent).subtracting([proposal.leader])
+        return quorum.isQuorum(others)
+            && others.contains { candidateStatuses[$0]?.canLead ?? (votesOfZooKeeper[$0] == nil) }
     }
 
     private func supporters(
@@ -411,7 +432,9 @@ struct Election: Sendable {
         }
         // If all connected voters agree, no better vote can come. But if the candidate itself is
         // disconnected, wait anyway.
-        if !absent.contains(proposal.leader),
+        if isProposalLastResort {
+            finalizeAt = finalizeAt ?? now + timing.electionTimeout
+        } else if !absent.contains(proposal.leader),
             supporters.isSuperset(of: quorum.voters.subtracting(absent))
         {
             decision = proposal

@@ -1,12 +1,25 @@
 import Jute
 
 // A new leader gives up early if a quorum is there, but needs a new election. Otherwise this quorum
-// would wait for the whole initLimit.
+// would wait for the whole initLimit. An established one gives up if its followers keep leaving it.
 extension Leader {
     mutating func noteLaterElection(at voter: PeerID, _ state: inout PeerState) throws(RoleEnded) {
-        guard !isEstablished else { return }
+        guard !isEstablished else { return try noteDeparture(of: voter, &state) }
         inLaterElection.insert(voter)
         try checkNeedOfElection(&state)
+    }
+
+    /// Followers that leave in turns return at once, so this leader would keep its quorum while few
+    /// writes get through. A follower that restarts begins with the first round, and does not count.
+    private mutating func noteDeparture(of voter: PeerID, _ state: inout PeerState)
+        throws(RoleEnded)
+    {
+        guard handover == nil, hasBeenFollowedBy.contains(voter) else { return }
+        departures[voter] = state.now
+        let recent = departures.filter { state.now - $0.value < state.timing.syncPeriod }
+        guard state.ensemble.quorum.isQuorum(Set(recent.keys)) else { return }
+        state.noteOwnFault()
+        throw RoleEnded("the followers \(Set(recent.keys).listed) have left in turns")
     }
 
     /// Called when a voter says that it follows this server.

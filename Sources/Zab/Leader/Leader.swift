@@ -116,6 +116,10 @@ struct Leader: Sendable {
     var promiseRound: UInt32 = 0
     /// The voters that have begun a later election, and have neither connected nor returned since.
     var inLaterElection: Set<PeerID> = []
+    /// The learners that have got UPTODATE from this leader.
+    var hasBeenFollowedBy: Set<PeerID> = []
+    /// When each follower last left this established leader for an election.
+    var departures: [PeerID: Milliseconds] = [:]
     /// See `checkNeedOfElection`.
     var needsElectionSince: Milliseconds?
 
@@ -359,6 +363,7 @@ struct Leader: Sendable {
     private mutating func activateFollowers(_ state: inout PeerState) {
         for connection in connections where followers[connection]?.stage == .acknowledged {
             followers[connection]?.stage = .active
+            if let id = followers[connection]?.id { hasBeenFollowedBy.insert(id) }
             followers[connection]?.reportedAt = state.now
             followers[connection]?.deadline = state.now + state.timing.syncPeriod
             state.perform(.send(QuorumPacket(.upToDate, zxid: .untrusted), connection))

@@ -34,7 +34,9 @@ extension Learner {
         if state.candidateStatus != nil { dissenters.insert(state.id) }
         guard state.ensemble.quorum.isQuorum(dissenters) else { return }
         state.stallTimeout.noteFailedAttempt()
-        throw silentLeaderError("has not answered for \(watch.waited) ms", &state)
+        var ending = silentLeaderError("has not answered for \(watch.waited) ms", &state)
+        ending.isLeftByQuorum = true
+        throw ending
     }
 
     mutating func receiveNotification(
@@ -45,6 +47,13 @@ extension Learner {
             notification.state == .leading
         {
             watch?.restart(state.now)
+        }
+        // The leader has entered this epoch before it sent the vote, so its role is over. The end of
+        // its connection may be lost.
+        if voter == leader, notification.state == .looking, let epoch,
+            let status = notification.candidateStatus, status.epoch >= epoch
+        {
+            throw RoleEnded("leader \(leader) is electing again")
         }
         let dissents =
             notification.state == .looking ? notification.canElect : notification.leader != leader
