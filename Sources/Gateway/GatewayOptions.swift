@@ -36,9 +36,6 @@ package struct GatewayOptions: Sendable {
     /// The longest body of an import (`http.import.max`).
     package var maximumImportBytes: Int = Self.usualImportBytes
     package static let usualImportBytes: Int = 4 << 30
-    /// How many committed transactions this node may discard without the approval of an
-    /// administrator (`recovery.maxLostTransactions`).
-    package var maxLostTransactions = 100
 
     /// `tickTime`, `clientPort` and the folder of the log. They are only shown, by `/commands/conf`.
     package var clientPort: Int?

@@ -50,6 +50,8 @@ package final class Core {
     var operatorLog: OperatorLog
     /// See `OpenedNode.hasOutdatedMembers`.
     var hasOutdatedMembers: Bool
+    /// As on the disk; see `PeerState.hasZooKeeperHistory`.
+    var hasZooKeeperHistory: Bool
     /// Why the node is held when it starts; nil if it is not held.
     private let initialHold: HoldReason?
     private var replicaTimer: ReplicaTimer
@@ -87,6 +89,7 @@ package final class Core {
         digests = DigestLog(exactAfter: opened.exactAfter)
         initialHold = opened.hold
         hasOutdatedMembers = opened.hasOutdatedMembers
+        hasZooKeeperHistory = opened.peer.state.hasZooKeeperHistory
         space = SpaceManager(settings, storage, lanes: lanes, logger: logger)
         writeQueue = WriteQueue(history)
         operatorLog = OperatorLog(logger, initializePath: opened.directory.markers.initialize.path)

@@ -38,8 +38,9 @@ package struct NodeSettings: Sendable {
     /// The ensemble's name (`cluster.id`). Data with another name are not used. Nil accepts any
     /// name.
     package var clusterName: String?
-    /// How many committed transactions may be discarded without an administrator's approval.
-    package var maxLostTransactions = 100
+    /// How many committed transactions may be discarded without an administrator's approval. See
+    /// `PeerState.maxLostTransactions` for the default.
+    package var maxLostTransactions: Int?
     /// How many transactions are kept in memory, for learners that are a little behind.
     package var recentHistory = RecentLog.Limits()
     /// If a sync of the log takes longer than this, it causes an alarm

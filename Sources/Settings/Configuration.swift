@@ -36,6 +36,8 @@ package struct Configuration: Sendable {
     /// options from the rest of the configuration.
     package var gateway = GatewayOptions()
     package var log = Log()
+    /// `recovery.maxLostTransactions`.
+    package var maxLostTransactions: Int?
     package var retention = RetentionPolicy()
     package var backup = Backup()
     package var output = Output()

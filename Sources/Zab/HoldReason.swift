@@ -7,7 +7,7 @@ package indirect enum HoldReason: Equatable, Sendable {
     case otherEnsemble(EnsembleID?)
     /// The ensemble's name in the configuration (`cluster.id`) differs from the name in the data.
     case otherName
-    /// To follow the leader, this server would have to discard many committed transactions. An
+    /// To follow the leader, this server would have to discard committed transactions. An
     /// administrator must approve this.
     case wouldLose(LostTransactions)
 }

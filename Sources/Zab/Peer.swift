@@ -62,7 +62,8 @@ package struct Peer: Sendable {
     ///   - currentEpoch: The value in the file `currentEpoch`.
     ///   - integrity: Whether `history` can be relied on.
     ///   - maxLostTransactions: How many committed transactions this server may discard without an
-    ///     administrator's approval.
+    ///     administrator's approval; nil for the default.
+    ///   - hasZooKeeperHistory: Whether this server's last leader was ZooKeeper.
     ///   - startNumber: A new random number for each start.
     ///   - now: The time.
     @export(interface)
@@ -70,7 +71,7 @@ package struct Peer: Sendable {
         id: PeerID, ensemble: EnsembleMembers, memberships: MembershipState? = nil,
         clusterName: String? = nil, timing: Timing, history: RecentLog,
         acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: HistoryIntegrity = .trusted,
-        maxLostTransactions: Int = .max, startNumber: UInt64 = 1, now: Milliseconds
+        maxLostTransactions: Int? = .max, hasZooKeeperHistory: Bool = false, startNumber: UInt64 = 1, now: Milliseconds
     ) {
         lastQuestion = startNumber
         var memberships = memberships
@@ -81,7 +82,8 @@ package struct Peer: Sendable {
             id: id, ensemble: memberships?.ensemble ?? ensemble, memberships: memberships,
             timing: timing, history: history,
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch, integrity: integrity,
-            leaderlessSince: now, now: now, maxLostTransactions: maxLostTransactions)
+            leaderlessSince: now, now: now, statedMaxLostTransactions: maxLostTransactions)
+        state.hasZooKeeperHistory = hasZooKeeperHistory
         state.clusterName = clusterName.map { Array($0.utf8) }
         state.updateHasVote()
     }
@@ -314,7 +316,9 @@ package struct Peer: Sendable {
 
     private mutating func reportStatus(_ status: Status) {
         checkSafety()
-        if status.isSynchronized { state.hasBeenInLine = true }
+        if status.isSynchronized {
+            (state.hasBeenInLine, state.hasZooKeeperHistory) = (true, !status.isLedByAviary)
+        }
         guard status != reported else { return }
         reported = status
         state.perform(.changed(status))

@@ -113,8 +113,10 @@ package struct PeerState: Sendable {
     /// See `Peer.takeLateLearners`.
     var lateLearners: [PeerID] = []
     package internal(set) var now: Milliseconds
-    /// How many committed transactions this server may discard without an administrator's approval.
-    let maxLostTransactions: Int
+    /// The setting `recovery.maxLostTransactions`; nil if it is not set.
+    let statedMaxLostTransactions: Int?
+    /// Whether the present leader, or the last one that synchronized this server, is ZooKeeper.
+    package internal(set) var hasZooKeeperHistory: Bool = false
     /// The reason to exclude this server as soon as its present role ends; nil if there is none.
     var hold: HoldReason?
     var effects: [Effect] = []
@@ -122,6 +124,12 @@ package struct PeerState: Sendable {
     /// Whether this server is a voter of the committed members. Each input needs this value, so it
     /// is stored; see `updateHasVote`.
     var hasVote = false
+
+    /// How many committed transactions this server may discard without an administrator's approval.
+    /// A busy or failing ZooKeeper leader can make uncommitted ones look committed.
+    package var maxLostTransactions: Int {
+        statedMaxLostTransactions ?? (hasZooKeeperHistory ? 100 : 0)
+    }
 
     var isVoter: Bool { ensemble.voters.contains(id) }
 

@@ -40,7 +40,7 @@ import Zab
         #expect(configuration.retention.historyTime == .seconds(7 * 24 * 3600))
         #expect(configuration.retention.historyBytes == 4 << 30)
         #expect(configuration.retention.interval == .zero)
-        #expect(configuration.gateway.maxLostTransactions == 100)
+        #expect(configuration.maxLostTransactions == nil)
         #expect(configuration.gateway.extendedTypes)
     }
 

@@ -33,5 +33,5 @@ export const reportedLoss = ({ lost, mine, common }) => facts({
 export function lostWritesTable(report) {
   const rows = report.writesByPath
     .map(each => row(labelOf(each), h('code', labelOf(each)), count(each.writes), time(each.time)))
-  return rows.length ? h('div.versions', table(['Path', 'Writes', 'Last'], rows)) : h('p.muted', 'Its report lists no write of a client.')
+  return rows.length ? h('div.versions', table(['Path', 'Writes', 'Last'], rows)) : h('p.muted', "Its report lists no write of a client. Transactions without one open or close sessions, or are the members' own.")
 }

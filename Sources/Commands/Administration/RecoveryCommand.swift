@@ -162,7 +162,8 @@ struct RecoveryCommand: AdministrativeCommand {
             let rows = WriteSummary.table(ofLostWritesIn: report)
             output(
                 line: rows.isEmpty
-                    ? "Its report lists no write of a client." : "The writes that it would lose:")
+                    ? "Its report lists no write of a client. Transactions without one open or close sessions, or are the members' own."
+                    : "The writes that it would lose:")
             output(table: rows)
             if action == .show, !areTooManyHeld {
                 let options = connection.dir == nil ? "" : ", each with the same --dir"

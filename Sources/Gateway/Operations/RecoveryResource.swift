@@ -44,7 +44,7 @@ struct RecoveryResource: Sendable {
                     json.null()
                 }
                 json.object("thresholds") { json in
-                    json.member("maxLostTransactions", options.maxLostTransactions)
+                    json.member("maxLostTransactions", node.status.maxLostTransactions)
                 }
                 json.member("report", view.report)
             })

@@ -66,6 +66,15 @@ extension Core {
         step(.wasBusy(for: now - start))
     }
 
+    func saveKindOfLeader() {
+        guard participation.isActive, let isZooKeeper = replica?.peer.state.hasZooKeeperHistory,
+            exchange(&hasZooKeeperHistory, with: isZooKeeper) != isZooKeeper
+        else { return }
+        performDiskOperation("the kind of the leader cannot be saved") { () throws(StorageError) in
+            try storage.directory.markers.setZooKeeperHistory(isZooKeeper)
+        }
+    }
+
     func saveMembers(_ committed: Membership, _ announced: Membership?) {
         performSlowDiskOperation("the members cannot be saved") { () throws(StorageError) in
             try storage.directory.markers.save(

@@ -37,6 +37,7 @@ extension Core: ReplicaEnvironment {
 
     package func statusChanged(_ status: Status) {
         operatorLog.report(status)
+        saveKindOfLeader()
         if status.isSynchronized, let leader = status.leader {
             statusBuilder.leaderFailures.noteEstablished(leader, now: now)
         }

@@ -301,6 +301,14 @@ struct NodeOpener {
         return nil
     }
 
+    /// Whether the last leader was ZooKeeper. So it was if ZooKeeper has written the data.
+    func hasZooKeeperHistory() throws(StorageError) -> Bool {
+        if !directory.findings.isOurs, !isRestored, state.lastLogged > .zero {
+            try directory.markers.setZooKeeperHistory(true)
+        }
+        return try directory.markers.zooKeeperHistory.exists()
+    }
+
     func saveVoters() throws(StorageError) {
         if try isPromoted() || !isAlone || directory.findings.isFresh {
             try directory.markers.setVoters(ensemble.voters)

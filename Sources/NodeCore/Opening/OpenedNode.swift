@@ -70,6 +70,7 @@ extension OpenedNode {
         try opening.chooseMembers()
         try opening.checkMayRunAlone()
         let (integrity, epochs) = try opening.assessIntegrity()
+        let hasZooKeeperHistory = try opening.hasZooKeeperHistory()
         if directory.findings.identity == nil { try directory.saveIdentity(identity) }
         let hold = try opening.holdReason()
         // The data of another ensemble keep their voters, because their owner may get them back.
@@ -88,6 +89,7 @@ extension OpenedNode {
                 history: recent, acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
                 integrity: integrity,
                 maxLostTransactions: settings.maxLostTransactions,
+                hasZooKeeperHistory: hasZooKeeperHistory,
                 startNumber: .random(in: .min ... .max), now: now),
             tree: tree, directory: directory,
             log: directory.openLog(after: state), epochs: epochs,

@@ -40,6 +40,8 @@ package struct NodeStatus: Sendable {
     package var syncTimes: Histogram = Histogram()
     /// How many snapshots were not written because the state in memory was damaged.
     package var damagedViews = 0
+    /// See `PeerState.maxLostTransactions`.
+    package var maxLostTransactions: Int = 0
     /// The learners of this node, if it leads.
     package var learners: [(id: PeerID, acknowledged: Zxid, isActive: Bool)]
     /// Servers that have an open election connection to this node.

@@ -84,6 +84,7 @@ struct StatusBuilder {
             isOutOfSpace: space.isFullHere, isTreeFull: space.isMemoryLow,
             treePercent: space.treePercent, waitsForSpace: participation.lacksSpace,
             hasDiskFailed: participation.hasFailed,
+            maxLostTransactions: peer.state.maxLostTransactions,
             learners: hasLeft ? [] : peer.learners,
             connected: hasLeft ? [] : connected,
             heardAt: lastHeardTimes(replica), silentLeaders: silentLeaders,

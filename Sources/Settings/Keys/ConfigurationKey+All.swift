@@ -199,8 +199,9 @@ extension ConfigurationKey {
             "how long an idempotency key is kept, at least; for more writes, use 60s"
         ),
         .init(
-            "recovery.maxLostTransactions", .number(atLeast: 0), \.gateway.maxLostTransactions,
-            default: "100", "committed transactions that a repair may discard without approval"),
+            "recovery.maxLostTransactions", .number(atLeast: 0), \.maxLostTransactions,
+            default: "0; 100 after a ZooKeeper leader",
+            "committed transactions that a repair may discard without approval"),
         .init(
             "recovery.scrub", .duration, \.gateway.cluster.scrubInterval, default: "10m",
             "time between two checks of the whole state in memory"),

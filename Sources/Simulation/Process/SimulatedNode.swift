@@ -108,8 +108,6 @@ final class SimulatedNode {
         settings.longLogBytes = environment.faults.longLogBytes
         // Keep no log files for the history, so that as many as possible are purged.
         settings.retention.historyTime = .zero
-        // In a simulation, no committed transaction may ever be lost.
-        settings.maxLostTransactions = 0
         return settings
     }
 

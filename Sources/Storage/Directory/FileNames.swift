@@ -21,6 +21,7 @@ package enum FileNames {
     package static let epochEnds = "aviary.ends"
     package static let cluster = "aviary.cluster"
     package static let voters = "aviary.voters"
+    package static let zooKeeper: String = "aviary.zookeeper"
     /// Contains the name of the newest log file. So a start notices if this log file is missing.
     package static let begun = "aviary.begun"
     /// Marks restored data. The first start with these data removes the file, or moves it to the

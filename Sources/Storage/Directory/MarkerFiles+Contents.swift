@@ -94,6 +94,14 @@ extension MarkerFiles {
         try lastVoters.write(values: ["ids": ids, "observed": "yes"])
     }
 
+    /// Records whether the last leader was ZooKeeper. Durable on return.
+    ///
+    /// - Throws: `.disk`.
+    package func setZooKeeperHistory(_ isZooKeeper: Bool) throws(StorageError) {
+        guard try zooKeeperHistory.exists() != isZooKeeper else { return }
+        if isZooKeeper { try zooKeeperHistory.write([]) } else { try zooKeeperHistory.remove() }
+    }
+
     /// The last transaction of each epoch, up to a snapshot. These transactions show where the
     /// histories of two members diverge, even if the old logs were deleted.
     ///

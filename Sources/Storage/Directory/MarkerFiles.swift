@@ -43,6 +43,8 @@ package struct MarkerFiles: Sendable {
     var cluster: MarkerFile { marker(FileNames.cluster) }
     /// Missing or damaged: the voters of the last start are unknown.
     var lastVoters: MarkerFile { marker(FileNames.voters) }
+    /// Empty. It exists while the last leader was ZooKeeper.
+    package var zooKeeperHistory: MarkerFile { marker(FileNames.zooKeeper) }
     /// Missing or damaged: the ends of the epochs before the snapshot are unknown.
     var ends: MarkerFile { marker(FileNames.epochEnds) }
     /// See `SavedMembers`. Missing: the members have never changed.
@@ -57,7 +59,7 @@ package struct MarkerFiles: Sendable {
             [
                 FileNames.identity, FileNames.lock, FileNames.setAside, FileNames.reserve,
                 FileNames.epochEnds, FileNames.begun, FileNames.restored, FileNames.cluster,
-                FileNames.logFolder, FileNames.counter, FileNames.voters,
+                FileNames.logFolder, FileNames.counter, FileNames.voters, FileNames.zooKeeper,
             ] + FileNames.epochCopies
         var found: [String] = []
         for folder in folders.all {

@@ -83,7 +83,7 @@ extension NodeSettings {
         clusterName = configuration.gateway.clusterID
         slowSync = configuration.log.slowSync
         alarmTime = configuration.gateway.cluster.alarmTime
-        maxLostTransactions = configuration.gateway.maxLostTransactions
+        maxLostTransactions = configuration.maxLostTransactions
     }
 }
 
