@@ -1,7 +1,7 @@
 import Jute
 
 // A server with an empty disk votes only after all other voters have said that their disks are
-// empty too. See `EmptinessPoll`.
+// empty too. The only voter asks its observers instead. See `EmptinessPoll`.
 extension Peer {
     /// Handles what another voter says about empty disks.
     ///

@@ -156,6 +156,9 @@ extension Peer {
             // The sender is an observer, or a server that is being added. It needs an answer only
             // while it looks for a leader. If servers answered every message, they would also
             // answer each other's answers, forever.
+            if let emptiness = notification.emptiness, emptinessPoll?.missing.contains(sender) == true {
+                _ = receiveEmptiness(emptiness, from: sender)
+            }
             if notification.state == .looking { sendCurrentVote(sender) }
             // A new member may have the number of a removed voter.
             if [nil, state.ensembleID].contains(notification.ensemble) {

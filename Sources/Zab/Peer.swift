@@ -31,6 +31,8 @@ package struct Peer: Sendable {
     /// Asks the other voters whether their disks are empty too. Exists only while this server looks
     /// for a leader and its own disk is empty.
     var emptinessPoll: EmptinessPoll?
+    /// The observers at the start. A server without data knows no others.
+    private let observers: Set<PeerID>
     /// The number of the last question of `emptinessPoll`. After each start, the numbers begin at a
     /// random value. So answers to questions from before the start do not count.
     private var lastQuestion: UInt64
@@ -54,6 +56,7 @@ package struct Peer: Sendable {
     /// - Parameters:
     ///   - id: This server.
     ///   - ensemble: The members, if they are static.
+    ///   - observers: The observers at the start.
     ///   - memberships: The members at the last committed transaction, if they can change.
     ///   - clusterName: The setting `cluster.id`.
     ///   - timing: The time limits of the protocol.
@@ -68,12 +71,15 @@ package struct Peer: Sendable {
     ///   - now: The time.
     @export(interface)
     package init(
-        id: PeerID, ensemble: EnsembleMembers, memberships: MembershipState? = nil,
+        id: PeerID, ensemble: EnsembleMembers, observers: Set<PeerID> = [],
+        memberships: MembershipState? = nil,
         clusterName: String? = nil, timing: Timing, history: RecentLog,
         acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: HistoryIntegrity = .trusted,
-        maxLostTransactions: Int? = .max, hasZooKeeperHistory: Bool = false, startNumber: UInt64 = 1, now: Milliseconds
+        maxLostTransactions: Int? = .max, hasZooKeeperHistory: Bool = false,
+        startNumber: UInt64 = 1, now: Milliseconds
     ) {
         lastQuestion = startNumber
+        self.observers = observers
         var memberships = memberships
         for change in history.uncommitted.compactMap(Membership.init(setBy:)) {
             memberships?.recordLogged(change)
@@ -119,12 +125,17 @@ package struct Peer: Sendable {
     }
 
     mutating func start(heldFor hold: HoldReason?) {
-        // A server with an empty disk asks the other voters whether they have data. If it is the
-        // only voter, it can trust its empty history immediately.
-        if state.integrity == .empty, state.ensemble.voters == [state.id] { state.trustHistory() }
+        if state.integrity == .empty, state.isVoter, witnesses.isEmpty { state.trustHistory() }
         state.hold = hold
         // At the start, the whole log is already on disk.
         logDrained()
+    }
+
+    /// The servers that a voter with an empty disk asks whether they have data: the other voters, or
+    /// the observers of the only voter.
+    private var witnesses: Set<PeerID> {
+        let others = state.ensemble.voters.subtracting([state.id])
+        return others.isEmpty ? observers : others
     }
 
     mutating func tick() {
@@ -376,11 +387,14 @@ package struct Peer: Sendable {
             // of date.
             lastQuestion = max(1, lastQuestion &+ 1)
             emptinessPoll = EmptinessPoll(
-                question: lastQuestion, of: state.ensemble.voters.subtracting([state.id]),
+                question: lastQuestion, of: witnesses,
                 now: state.now)
         }
         state.needsSnapshot = state.integrity != .trusted
-        role = .looking(Election(state, initialVote: initialVote, logicalClock: logicalClock, shunning: shunned.take()))
+        role = .looking(
+            Election(
+                state, initialVote: initialVote, logicalClock: logicalClock,
+                shunning: shunned.take()))
         reportStatus()
         withElection { election, state in election.checkForDecision(state.now) }
     }

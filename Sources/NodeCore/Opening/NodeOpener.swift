@@ -27,6 +27,11 @@ struct NodeOpener {
     var exactAfter: Zxid { state.snapshot.map { $0.upperBound ?? state.lastLogged } ?? .zero }
     var ensemble: EnsembleMembers { memberships?.ensemble ?? settings.ensemble }
 
+    var observers: Set<PeerID> {
+        let members = memberships?.committed ?? settings.membership
+        return Set(members.servers.map(\.id)).subtracting(ensemble.voters)
+    }
+
     private var isAlone: Bool { ensemble.voters == [settings.id] }
     private var hasNoState: Bool { state.snapshot == nil && state.lastLogged == .zero }
     private var hasServerLines: Bool { !settings.membership.servers.isEmpty }
@@ -234,7 +239,7 @@ struct NodeOpener {
     mutating func assessIntegrity() throws(StorageError) -> (HistoryIntegrity, EpochStore) {
         if try mayLackWrites() { try noteUnknownLoss() }
         let mayVoteEmpty =
-            isAlone || (directory.findings.hasInitializeMarker && state.lastLogged == .zero)
+            (isAlone && observers.isEmpty) || (directory.findings.hasInitializeMarker && state.lastLogged == .zero)
         let isUnprovenEmpty =
             state.loss == nil && (directory.findings.isFresh || directory.findings.isUnproven)
             && !mayVoteEmpty
@@ -313,8 +318,7 @@ struct NodeOpener {
         if try isPromoted() || !isAlone || directory.findings.isFresh {
             try directory.markers.setVoters(ensemble.voters)
         }
-        let servers = (memberships?.committed ?? settings.membership).servers
-        if isAlone, servers.count > 1 { try directory.markers.recordObservers() }
+        if isAlone, !observers.isEmpty { try directory.markers.recordObservers() }
     }
 }
 

@@ -84,7 +84,8 @@ extension OpenedNode {
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")
         return OpenedNode(
             peer: Peer(
-                id: settings.id, ensemble: opening.ensemble, memberships: opening.memberships,
+                id: settings.id, ensemble: opening.ensemble, observers: opening.observers,
+                memberships: opening.memberships,
                 clusterName: settings.clusterName, timing: settings.timing,
                 history: recent, acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
                 integrity: integrity,

@@ -45,8 +45,8 @@ struct OperatorLog {
             logger.warning(
                 """
                 this node's data directory is empty, so it waits for a leader's state. In a new \
-                ensemble, it votes when all voters have reported that they are empty too. These \
-                voters have not reported this: \(names). If too few members have data to elect a \
+                ensemble, it votes when the other members have reported that they are empty too. These \
+                have not reported this: \(names). If too few members have data to elect a \
                 leader, or if the ensemble has ZooKeeper servers, a new member can need the file \
                 \(initializePath). Read docs/appendices/by-hand.md before you create it: \
                 if too many members have it, all data can be lost
