@@ -184,24 +184,18 @@ struct NodeOpener {
     /// election, and its data would replace theirs.
     func checkMayRunAlone() throws(StorageError) {
         guard isAlone else { return }
-        if hasConfiguredVoters, state.lastLogged > .zero,
-            let voters = try directory.markers.voters(),
-            !mayContinueAlone(after: voters)
-        {
-            throw .layout(
-                """
-                the data belong to an ensemble (voters: \(voters.listed)), but the configuration \
-                has no other server: add all lines server.N, even if only one server is left, or \
-                use aviary data restore
-                """)
+        if hasConfiguredVoters, state.lastLogged > .zero {
+            try directory.checkMayContinueAlone(as: settings.id, members: Membership(in: tree))
         }
         // ZooKeeper does not save its voters. But only an ensemble begins an epoch above 0.
-        if !hasServerLines, !directory.findings.isOurs, !isRestored, state.lastLogged.epoch > 0,
+        let hadOthers = Membership(in: tree).map { !$0.voters.allSatisfy(ensemble.voters.contains) }
+        if !hasServerLines || hadOthers == true, !directory.findings.isOurs, !isRestored,
+            state.lastLogged.epoch > 0,
             try directory.hasLogs()
         {
             throw .layout(
                 """
-                the data come from a ZooKeeper ensemble, but the configuration has no lines \
+                the data come from a ZooKeeper ensemble, but the configuration lacks its lines \
                 server.N: add them, even if only one server is left, or use aviary data restore
                 """)
         }
@@ -214,15 +208,6 @@ struct NodeOpener {
                 of an observer, or create the file initialize to begin without data
                 """)
         }
-    }
-
-    /// Whether this node may be the only voter, if `voters` were the voters at its last start.
-    private func mayContinueAlone(after voters: Set<PeerID>) -> Bool {
-        // Voters are removed one at a time. An observer may continue if all voters are lost.
-        if hasServerLines { return voters.count <= 2 || !voters.contains(settings.id) }
-        // If the members were changed at run time, `aviary.members` is lost.
-        let changed = Membership(in: tree).flatMap { $0.version.beginsEpoch ? nil : $0.voters }
-        return voters.union(changed ?? []) == [settings.id]
     }
 
     /// Whether the configuration makes this node a voter, and it was an observer at its last start.
@@ -239,7 +224,8 @@ struct NodeOpener {
     mutating func assessIntegrity() throws(StorageError) -> (HistoryIntegrity, EpochStore) {
         if try mayLackWrites() { try noteUnknownLoss() }
         let mayVoteEmpty =
-            (isAlone && observers.isEmpty) || (directory.findings.hasInitializeMarker && state.lastLogged == .zero)
+            (isAlone && observers.isEmpty)
+            || (directory.findings.hasInitializeMarker && state.lastLogged == .zero)
         let isUnprovenEmpty =
             state.loss == nil && (directory.findings.isFresh || directory.findings.isUnproven)
             && !mayVoteEmpty
@@ -315,7 +301,8 @@ struct NodeOpener {
     }
 
     func saveVoters() throws(StorageError) {
-        if try isPromoted() || !isAlone || directory.findings.isFresh {
+        let isChosen = directory.findings.isFresh || directory.findings.hasInitializeMarker
+        if try isPromoted() || !isAlone || isChosen {
             try directory.markers.setVoters(ensemble.voters)
         }
         if isAlone, !observers.isEmpty { try directory.markers.recordObservers() }

@@ -60,6 +60,23 @@ extension OpenedNode {
         return directory
     }
 
+    /// Refuses what a start would refuse: a configuration without the other voters of these data.
+    /// Changes nothing.
+    package static func checkHasVoters(_ settings: NodeSettings, of directory: DataDirectory)
+        throws(StorageError)
+    {
+        guard settings.ensemble.voters == [settings.id], try !directory.markers.members.exists(),
+            try directory.markers.voters() ?? [settings.id] != [settings.id],
+            try directory.hasLogs()
+        else { return }
+        let members = try directory.readableTree(skippingDamage: true).flatMap {
+            Membership(in: $0)
+        }
+        // The start would use the members in the tree.
+        if settings.allowsChanges, members?.version.beginsEpoch == false { return }
+        try directory.checkMayContinueAlone(as: settings.id, members: members)
+    }
+
     /// Makes sure that a node can join an ensemble with this data directory. If the node has run
     /// alone and has no znodes of clients, its data are set aside.
     ///
@@ -146,6 +163,22 @@ extension OpenedNode {
 }
 
 extension DataDirectory {
+    /// Refuses data that had other voters at the last start, unless the operator has created the file
+    /// `initialize`. `members` are those in the tree.
+    func checkMayContinueAlone(as id: PeerID, members: Membership?) throws(StorageError) {
+        guard !findings.hasInitializeMarker, var voters = try markers.voters() else { return }
+        // If the members were changed at run time, `aviary.members` is lost.
+        if let members, !members.version.beginsEpoch { voters.formUnion(members.voters) }
+        guard voters != [id] else { return }
+        throw .layout(
+            """
+            the data belong to an ensemble (voters: \(voters.listed)), but the configuration has no other \
+            server: add all lines server.N, even if only one server is left, or use aviary data restore. \
+            Only if the others are gone for good, and this node has all their writes, create the file \
+            \(markers.initialize.path) instead
+            """)
+    }
+
     /// Like `newestTree`, but nil for every error except `.disk`.
     package func readableTree(skippingDamage: Bool) throws(StorageError) -> DataTree? {
         do throws(StorageError) {
