@@ -38,6 +38,8 @@ package final class Core {
     /// Nil without a client port, and after the node has stopped.
     package var service: (any ReplicaThreadService)?
     package private(set) var participation = Participation.active
+    /// The last `DiskMark` that this process has announced.
+    package internal(set) var diskMark: Zxid = .zero
 
     let lanes: any Lanes
     let links: any PeerLinks

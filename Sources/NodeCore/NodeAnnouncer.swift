@@ -8,6 +8,8 @@ struct NodeAnnouncer {
     let ownPath: ZnodePath
     let record: ZnodePath
     let data: [UInt8]
+    /// See `DiskMark`.
+    let mark: Zxid
     let link: WeakLink<Replica>?
     private var replica: Replica? { link?.target }
     let core: WeakLink<Core>
@@ -30,11 +32,12 @@ struct NodeAnnouncer {
                     CreateOperation(
                         path: ownPath, data: data, acl: SystemZnodes.acl,
                         mode: .ephemeral(sequential: false)))))
+        let marked = DiskMark.record(mark, announcement: data)
         steps.append(
             TransactionStep(
                 isRecorded
-                    ? .setData(path: record, data: data, version: -1)
-                    : .create(CreateOperation(path: record, data: data, acl: SystemZnodes.acl))))
+                    ? .setData(path: record, data: marked, version: -1)
+                    : .create(CreateOperation(path: record, data: marked, acl: SystemZnodes.acl))))
         submitAsNode(.transaction(steps)) { outcome in
             handleOutcome(session, replacing: previous, outcome)
         }

@@ -118,6 +118,8 @@ package enum Notice: Equatable, Sendable {
     /// A member of another ensemble has sent a message with this id. Close its election connection,
     /// so that the real member can connect, and tell the operator.
     case metOutsider(PeerID)
+    /// A voter lacks transactions that it once had. Its votes are ignored.
+    case metEarlierDisk(PeerID)
     /// This server's disk is empty, and these voters have not yet said whether their disks are
     /// empty too.
     case awaitsEmptyVoters(Set<PeerID>)

@@ -80,6 +80,8 @@ package enum Input: Sendable {
     case handOver(to: Set<PeerID>)
     /// These voters could not use the leadership now. Replaces the earlier set.
     case unfitVoters(Set<PeerID>)
+    /// For each member, a transaction that is known to have been on its disk. Replaces the earlier ones.
+    case diskMarks([PeerID: Zxid])
     /// The answer to the effect `revalidate`: whether the session is alive.
     case revalidated(SessionID, valid: Bool, for: LearnerConnection)
     /// Tells a learner that one of its sessions is now used through another server. A ZooKeeper

@@ -84,6 +84,8 @@ extension Peer {
             withLeader { leader, state in leader.handOver(to: candidates, state) }
         case .unfitVoters(let voters):
             state.unfitVoters = voters
+        case .diskMarks(let marks):
+            state.diskMarks = marks
         case .revalidated(let session, let valid, let connection):
             withLeader { _, state in
                 state.perform(.send(.revalidation(of: session, [valid]), connection))
@@ -156,7 +158,9 @@ extension Peer {
             // The sender is an observer, or a server that is being added. It needs an answer only
             // while it looks for a leader. If servers answered every message, they would also
             // answer each other's answers, forever.
-            if let emptiness = notification.emptiness, emptinessPoll?.missing.contains(sender) == true {
+            if let emptiness = notification.emptiness,
+                emptinessPoll?.missing.contains(sender) == true
+            {
                 _ = receiveEmptiness(emptiness, from: sender)
             }
             if notification.state == .looking { sendCurrentVote(sender) }
@@ -172,6 +176,15 @@ extension Peer {
         }
         state.namesInVotes[sender] = notification.ensemble
         let belongs = admitsVote(notification, from: sender)
+        if belongs, let end = notification.candidateStatus?.zxid,
+            state.hasEarlierDisk(sender, endingAt: end)
+        {
+            // It may join a leader, but must not help to elect one.
+            state.reachability.forget(sender)
+            if isLooking { return state.perform(.metEarlierDisk(sender)) }
+            if notification.state == .looking { sendCurrentVote(sender) }
+            return
+        }
         // A member of this ensemble may vote for a stranger that it has not met. It changes its vote
         // only if it learns that this server hears it.
         if belongs || notification.ensemble.map({ $0 == state.ensembleID }) == true {

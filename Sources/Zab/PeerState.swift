@@ -90,9 +90,11 @@ package struct PeerState: Sendable {
     /// Until this time, this server asks the other voters to prefer other candidates. It asks if it
     /// has failed as a leader, see `leadershipEnded`. It also asks if its disk or memory is nearly
     /// full, or if its disk is much too slow.
-    var pausesUntil: Milliseconds = .min
+    package internal(set) var pausesUntil: Milliseconds = .min
     /// See `Input.unfitVoters`.
     package internal(set) var unfitVoters: Set<PeerID> = []
+    /// See `Input.diskMarks`.
+    var diskMarks: [PeerID: Zxid] = [:]
     /// When this server last stopped leading; nil if it has followed another leader since then.
     var lastLeadershipEnd: Milliseconds?
     /// Since this time, a quorum takes part in the present election; nil if none does.
@@ -164,6 +166,15 @@ package struct PeerState: Sendable {
         if let restoredAt { return end.zxid <= restoredAt }
         let first = history.ends.list.first { $0.last.epoch > Leader.maxEpochJump }?.last
         return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
+    }
+
+    /// Whether a member whose log ends here has an earlier disk than the one with which it last
+    /// started. It has then forgotten what it acknowledged since. An empty disk votes only if the
+    /// operator has allowed that.
+    ///
+    /// - Source: docs/internals/zab.md, "Integrity".
+    func hasEarlierDisk(_ member: PeerID, endingAt end: Zxid) -> Bool {
+        end > .zero && end < diskMarks[member] ?? .zero
     }
 
     package var hasEffects: Bool { !effects.isEmpty }

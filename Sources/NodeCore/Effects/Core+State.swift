@@ -38,6 +38,8 @@ extension Core: ReplicaEnvironment {
     package func statusChanged(_ status: Status) {
         operatorLog.report(status)
         saveKindOfLeader()
+        // The tree does not change until the next leader is established.
+        if status.role == .looking { step(.diskMarks(DiskMark.all(in: served.view()))) }
         if status.isSynchronized, let leader = status.leader {
             statusBuilder.leaderFailures.noteEstablished(leader, now: now)
         }
@@ -63,10 +65,22 @@ extension Core: ReplicaEnvironment {
     }
 
     package func announceNode(_ session: SessionID) {
+        announceNode(session, marking: served.read { $0.lastApplied })
+    }
+
+    /// No earlier disk has `mark`, because it is not older than the session. This disk must have it
+    /// before the others hear of it.
+    private func announceNode(_ session: SessionID, marking mark: Zxid) {
+        guard let replica, participation.isActive else { return }
+        guard replica.peer.state.history.durable >= mark else {
+            return schedule(after: 10) {
+                if $0.replica?.gatewaySession == session { $0.announceNode(session, marking: mark) }
+            }
+        }
+        diskMark = mark
         NodeAnnouncer(
             ownPath: SystemPath.node(settings.id), record: SystemPath.member(settings.id),
-            data: settings.announcement, link: replica?.link,
-            core: link, lanes: lanes
+            data: settings.announcement, mark: mark, link: replica.link, core: link, lanes: lanes
         ).announce(session)
     }
 }

@@ -12,6 +12,7 @@ struct OperatorLog {
     private var outsiders = Throttle()
     private var zooKeeperMembers = Throttle()
     private var counters: Throttle = Throttle()
+    private var earlierDisks: Throttle = Throttle()
     private var mixedQueues = Throttle()
 
     init(_ logger: Logger, initializePath: String) {
@@ -40,6 +41,13 @@ struct OperatorLog {
                 file aviary.members of the other server to another place (docs/appendices/by-hand.md)
                 """
             )
+        case .metEarlierDisk(let server):
+            guard earlierDisks.isDue(after: 60_000, now: now) else { return }
+            logger.error(
+                """
+                server \(server) has an earlier disk than at its last start, so its vote does not count. \
+                Start the other members: one of them has the writes that it has forgotten
+                """)
         case .awaitsEmptyVoters(let voters):
             let names = voters.listed
             logger.warning(

@@ -225,8 +225,10 @@ extension NodeSimulation {
     /// the replacement must do no harm.
     private func revertDisk(_ node: SimulatedNode) {
         guard ensemble.voters.count > 1, node.isRunning, memberChanges == nil else { return }
-        let copy = node.disk.copy()
+        let (copy, life, mark) = (node.disk.copy(), node.life, node.core?.diskMark)
         after(randomDelay(5_000)) { [self] in
+            // `OperatorMistakesTrial` has the disks that the others recognize.
+            guard node.life == life, node.core?.diskMark == mark else { return }
             guard isChaotic, stranger == nil, node.isWhole, let promise = node.promise,
                 nodes.allSatisfy({ other in
                     other === node || !other.isVoter

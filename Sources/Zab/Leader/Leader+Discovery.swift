@@ -129,7 +129,8 @@ extension Leader {
                     state: &state)
             }
             if let follower = followers[connection], let id = follower.id, !follower.observes,
-                packet.zxid != .untrusted, state.ensemble.voters.contains(id)
+                packet.zxid != .untrusted, state.ensemble.voters.contains(id),
+                told.isOriginals || !state.hasEarlierDisk(id, endingAt: packet.zxid)
             {
                 countPromise(of: id, connection, &state)
             }
