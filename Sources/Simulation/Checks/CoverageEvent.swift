@@ -19,6 +19,9 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     case growthRefused, leaderResignedForSpace, cameBackWithSpace, leaderUnread, flagObeyed
     case stateDistrusted, strangeDisk, digestsWrong, outvotedStateRepaired
 
+    // An operator's mistakes.
+    case loneStartRefused, emptyVoterWaited, earlierDiskIgnored, lossOfCommitsHeld
+
     // Synchronization, and recovery from losses.
     case leaderEstablished, broughtInLineByDiff, broughtInLineByTrunc, broughtInLineBySnap
     case logReadForLearner, stateTransferWasLong, boundedLossFound, unboundedLossFound

@@ -32,6 +32,7 @@ package final class NodeSimulation {
     private let hasKeys: Bool
     private let hasSlots: Bool
     private let hasHandovers: Bool
+    private let endsWithMistakes: Bool
     let hasPortClients: Bool
     /// Nil in a run whose leaders are not told to stop during the disturbances.
     private(set) var plannedStops: PlannedStops?
@@ -42,6 +43,10 @@ package final class NodeSimulation {
 
     /// Not nil while a healthy quorum must work beside faulty voters.
     var lastingFaults: LastingFaultsTrial?
+
+    /// Whether a majority has forgotten committed transactions. The history then forks, so it is no
+    /// longer checked, and a node may be held.
+    var hasResetMajority: Bool = false
 
     var historyChecker = HistoryChecker()
     var clients: [SimulatedClient] = []
@@ -89,6 +94,7 @@ package final class NodeSimulation {
         self.random = random
         hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
+        endsWithMistakes = memberChanges == nil && strangeDisk == nil && seed % 6 == 1
         hasKeys = seed % 7 == 2
         hasSlots = seed % 14 == 12
         hasPortClients = seed % 9 == 0
@@ -156,6 +162,7 @@ package final class NodeSimulation {
         haveAllComeBack = true
         try checkFullRecovery()
         count(.allCameBack)
+        if endsWithMistakes { try OperatorMistakesTrial(in: self).run() }
     }
 
     /// Runs only the trial of `RegionsTrial`, on new nodes. That takes a small part of the time of
@@ -208,6 +215,7 @@ package final class NodeSimulation {
 
     /// Runs a check. If it throws, the run fails.
     func runCheck(_ what: @autoclosure () -> String, _ body: () throws(PropertyViolation) -> Void) {
+        if hasResetMajority { return }
         do throws(PropertyViolation) {
             try body()
         } catch {
@@ -266,7 +274,9 @@ package final class NodeSimulation {
     }
 
     func didChangeStatus(_ status: Status, at node: SimulatedNode) {
-        if let hold = status.hold, node.id != stranger { fail("\(node.id) is held: \(hold)") }
+        if let hold = status.hold, node.id != stranger, !hasResetMajority {
+            fail("\(node.id) is held: \(hold)")
+        }
         if status.role == .leading { promisedEpochs.insert(status.epoch) }
         guard status.isSynchronized else { return }
         switch status.synchronizedBy {
@@ -277,7 +287,9 @@ package final class NodeSimulation {
         }
         guard status.role == .leading else { return }
         count(.leaderEstablished)
-        if let other = leaders.updateValue(node.id, forKey: status.epoch), other != node.id {
+        if let other = leaders.updateValue(node.id, forKey: status.epoch), other != node.id,
+            !hasResetMajority
+        {
             fail("\(node.id) and \(other) both lead epoch \(status.epoch)")
         }
         // Everything that the quorum has just acknowledged must be on its disks. A loss of power

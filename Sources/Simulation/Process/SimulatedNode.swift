@@ -170,6 +170,22 @@ final class SimulatedNode {
         }
     }
 
+    /// Whether a copy of the disk opens with only this node's own line.
+    func opensAlone() -> Bool {
+        var alone = settings
+        alone.membership = .simulated(voters: [id], observers: [])
+        alone.ensemble = EnsembleMembers(quorum: alone.membership.quorum)
+        let copy = disk.copy()
+        copy.restart()
+        let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
+        do throws(StorageError) {
+            _ = try OpenedNode.open(alone, on: copy, now: environment.now, logger: logger)
+            return true
+        } catch {
+            return false
+        }
+    }
+
     /// Creates the marker file that allows an empty disk. An operator does this in an ensemble with
     /// ZooKeeper servers.
     private func allowEmptyDisk() {

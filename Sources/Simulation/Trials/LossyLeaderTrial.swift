@@ -16,6 +16,8 @@ struct LossyLeaderTrial {
 
     /// The promised bound, without round trips and syncs.
     private static let baseLimit: Int64 = 3_000
+    /// A little less than the time for which followers wait for a silent leader.
+    private static let leaderTimeout: Int64 = 1_900
 
     /// - Precondition: All nodes follow `leader`, and at least three of them vote. No follower asks
     ///   for other candidates.
@@ -56,10 +58,13 @@ struct LossyLeaderTrial {
     private func write(for duration: Int64) throws(PropertyViolation) {
         let limit = Self.baseLimit + environment.faults.failover
         let end = environment.now + duration
+        var withoutTransferAt = environment.now
         while environment.now < end {
             let transfers = followers.contains { $0.replica?.receivedBytes != nil }
             try probe.write(through: followers)
-            if transfers { probe.excuseLastInterval() }
+            if transfers { probe.excuseLastInterval() } else { withoutTransferAt = environment.now }
+            // A transfer that stalls until the followers give up its sender is a second fault.
+            guard environment.now - withoutTransferAt < Self.leaderTimeout else { return }
             guard probe.outage <= limit else {
                 throw PropertyViolation(
                     "only \(leader.id) loses packets, but no write succeeds for \(limit) ms")
