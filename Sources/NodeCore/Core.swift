@@ -228,6 +228,7 @@ package final class Core {
     /// Begins the first election.
     package func start() {
         recoveryCoordinator.pollForFlag()
+        watchFiles(on: lanes.makeLane(.space))
         step(.start(heldFor: initialHold))
         // A long log gets its snapshot before a leader adds to it. But the folder of a held node may
         // belong to another ensemble.
@@ -265,7 +266,10 @@ package final class Core {
         guard let next = participation.afterStorageError(cause, monitorsSpace: space.isWatched)
         else { return }
         let wasActive = exchange(&participation, with: next).isActive
-        if next.hasFailed {
+        if case .lostFiles = cause {
+            logger.critical("\(reason): \(cause): this node refuses writes until it has new files")
+            schedule { $0.rewriteFiles() }
+        } else if next.hasFailed {
             logger.critical("\(reason): \(error): this node takes no part any more, and ends")
             // In this time, the other members poll this node, and read the reason in its status.
             schedule(after: 3_000) { $0.host.fail("\(reason): \(error)") }

@@ -11,7 +11,7 @@ package enum Participation: Equatable, Sendable {
     case restarting
     /// It restarts when its disk has space again.
     case waitingForSpace
-    /// Its process is about to end.
+    /// Its process is about to end. After `.lostFiles`, it writes its state again instead.
     case failed(StorageError, wasFull: Bool)
     case stopped
 

@@ -8,6 +8,8 @@ package enum StorageError: Error, Equatable, Sendable {
     case locked(path: String)
     /// Files are in the wrong place or missing.
     case layout(String)
+    /// Files were deleted or replaced while the node had them open.
+    case lostFiles(String)
     /// Records that were on the disk cannot be read any more.
     case damagedLog(LogDamage)
     case damagedSnapshot(path: String, problem: String)
@@ -32,6 +34,7 @@ extension StorageError: CustomStringConvertible {
         case .disk(let error): error.description
         case .locked(let path): "another process has \(path) open"
         case .layout(let problem), .epochs(let problem), .refused(let problem): problem
+        case .lostFiles(let problem): "\(problem) while this node was running"
         case .damagedLog(let damage): damage.description
         case .damagedSnapshot(let path, let problem): "the snapshot \(path) is damaged: \(problem)"
         case .damagedFile(let path, let problem): "\(path): \(problem)"

@@ -16,6 +16,7 @@ extension DataDirectory {
     /// - Parameter identity: The identity. It never changes while the data exist.
     /// - Throws: `.disk`.
     package func saveIdentity(_ identity: StorageIdentity) throws(StorageError) {
+        historyID.store(identity.history, ordering: .relaxed)
         if findings.openingLoss == nil { return try markers.save(identity) }
         nextIdentity.withLock { $0 = identity }
     }

@@ -44,6 +44,8 @@ package final class DataDirectory: Sendable {
     /// The identity that replaces a damaged or missing one. It is saved when a leader's state
     /// replaces the data.
     let nextIdentity = Mutex<StorageIdentity?>(nil)
+    /// The id of the history in the identity that this start has made, if it has made one.
+    let historyID: Atomic<UInt64> = Atomic(0)
     let cleanups = CleanupGate()
     private let locks: Mutex<[any DiskLock]>
 

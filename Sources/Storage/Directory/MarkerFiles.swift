@@ -93,11 +93,11 @@ package struct MarkerFiles: Sendable {
 
     /// Checks that no folder was emptied or replaced after it was opened.
     ///
-    /// - Throws: `.layout` if a folder was emptied, or another folder is mounted in its place. In
+    /// - Throws: `.lostFiles` if a folder was emptied, or another folder is mounted in its place. In
     ///   both cases, everything that is written to the open files is lost.
     package func checkFoldersNotReplaced() throws(StorageError) {
         for folder in folders.all where try !disk.isLocked(lock(in: folder).path) {
-            throw .layout("\(folder) was emptied or replaced while this node had it open")
+            throw .lostFiles("\(folder) was emptied or replaced")
         }
     }
 

@@ -61,6 +61,28 @@ def test_files_that_are_deleted_under_running_nodes_are_written_again(
     load.check(ensemble[1].http)
 
 
+@pytest.mark.parametrize("has_identity", [True, False])
+def test_the_real_data_that_come_late_are_not_replaced(make_ensemble, tmp_path, has_identity):
+    ensemble = make_ensemble(["aviary"])
+    node = ensemble[1]
+    write(ensemble, "/real")
+    node.stop()
+    folder = node.data / "version-2"
+    folder.rename(tmp_path / "real")
+    if not has_identity:
+        (tmp_path / "real/aviary.identity").unlink()
+    (node.data / "initialize").touch()
+    node.start().wait_ready()
+    node.process.pause()
+    folder.rename(tmp_path / "empty")
+    (tmp_path / "real").rename(folder)
+    node.process.resume()
+    eventually(lambda: "now has other data" in node.process.output(), "it notices")
+    assert not node.ready()
+    ensemble.kill()
+    check(ensemble.start(), "/real")
+
+
 @pytest.mark.parametrize(
     ("line", "meant"), [("datadir", "dataDir"), ("enforce.auth.enable", "enforce.auth.enabled")]
 )

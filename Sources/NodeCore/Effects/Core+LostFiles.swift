@@ -1,0 +1,67 @@
+import Jute
+import Logging
+import Replica
+import Storage
+import Zab
+import ZnodeTree
+
+// If somebody deletes the files of a running node, its memory may have the only copy of the state. So
+// the node leaves the ensemble, writes that state to new files, and restarts with them.
+extension Core {
+    /// Looks at the files twice a second, on a lane, so that a write costs nothing more. Only a
+    /// finding that lasts counts.
+    func watchFiles(on lane: any Lane, wereMissing: Bool = false) {
+        guard participation.isActive else { return }
+        // Before its first leader, a node may know already that files are missing.
+        let isDue = statusBuilder.hasServed
+        lane.run(after: 500) { [lanes, directory = storage.directory] in
+            let result = Result { () throws(StorageError) in
+                if isDue { try directory.checkFilesRemain() }
+            }
+            lanes.post { core in
+                // The log and the snapshots report a disk that fails.
+                guard case .failure(let error) = result, case .lostFiles = error else {
+                    return core.watchFiles(on: lane)
+                }
+                guard wereMissing else { return core.watchFiles(on: lane, wereMissing: true) }
+                core.storageFailed(error, "the files of this node are gone")
+            }
+        }
+    }
+
+    /// Called when the node has left the ensemble, before its replica stops.
+    func rewriteFiles() {
+        guard let replica else { return }
+        let (tree, known) = (served.view(), replica.peer.state)
+        let isWhole =
+            statusBuilder.hasServed && known.integrity == .trusted && replica.isStateTrusted
+            && replica.status.phase != .synchronization && known.history.floor <= tree.lastApplied
+        let state = StateInMemory(
+            tree: tree, tail: isWhole ? Array(known.history.logged(after: tree.lastApplied)) : nil,
+            ends: known.history.ends.list, epochs: (storage.epochs.accepted, storage.epochs.current)
+        )
+        let (directory, hasLines, now) = (storage.directory, settings.own == nil, wallClock)
+        storage.snapshots.lane.run { [logger, recoveryCoordinator] in
+            do throws(StorageError) {
+                try directory.rewrite(state, as: known.id, now: now) {
+                    markers throws(StorageError) in
+                    try markers.setVoters(known.ensemble.voters)
+                    try markers.setZooKeeperHistory(known.hasZooKeeperHistory)
+                    guard let members = known.memberships else { return }
+                    try markers.save(
+                        committed: members.committed, announced: members.announced,
+                        own: members.own,
+                        hasLines: hasLines)
+                }
+                logger.notice("this node has written its state again, and restarts")
+                recoveryCoordinator.restartNow()
+            } catch {
+                logger.critical(
+                    """
+                    the state cannot be written again: \(error). Unless other members have them, save \
+                    the znodes that you need before a restart, from /v1/tree/?consistency=local
+                    """)
+            }
+        }
+    }
+}
