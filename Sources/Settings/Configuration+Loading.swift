@@ -115,6 +115,12 @@ extension ConfigurationDraft {
             }) {
                 let problem = Self.unknownKeyMessage(below: prefix, \.environmentVariable)
                 problems.append(ConfigurationError(origin: origin, problem: problem))
+            } else if case let suggestion = Self.suggestion(for: variable, \.environmentVariable),
+                !suggestion.isEmpty
+            {
+                problems.append(
+                    ConfigurationError(origin: origin, problem: "there is no such key" + suggestion)
+                )
             } else {
                 warnings.append("\(origin) is not used by Aviary")
             }
@@ -210,15 +216,14 @@ extension ConfigurationDraft {
             try Self.checkProvider(text)
         } else if try !applyMembershipKey(name, text) {
             let suggestion = Self.suggestion(for: name)
+            if !suggestion.isEmpty, Self.counterparts[name] == nil {
+                throw BadValue("there is no such key" + suggestion)
+            }
             // Files that come with Kafka often have its keys, such as `log.dirs`.
-            guard
-                let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix),
-                prefix != "log." || !suggestion.isEmpty
+            guard let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix),
+                prefix != "log."
             else { return false }
-            throw BadValue(
-                suggestion.isEmpty
-                    ? Self.unknownKeyMessage(below: prefix, \.name)
-                    : "there is no such key" + suggestion)
+            throw BadValue(Self.unknownKeyMessage(below: prefix, \.name))
         }
         return true
     }
@@ -227,6 +232,7 @@ extension ConfigurationDraft {
     /// `http.tokn` is hidden too, because the key may be a misspelled `http.token`.
     private static func mayBeSecret(_ name: String) -> Bool {
         if let key = key(name) { return key.isSecret }
+        if !suggestion(for: name).isEmpty { return true }
         let family = name.lowercased().prefix { $0 != "." } + "."
         return ConfigurationKey.all.contains { $0.isSecret && $0.name.hasPrefix(family) }
     }
@@ -269,19 +275,24 @@ extension ConfigurationDraft {
         return "there is no such key; known keys: " + names.joined(separator: ", ")
     }
 
+    /// Real keys of ZooKeeper whose work another key does here.
+    private static let counterparts: [String: String] = [
+        "admin.serverPort": "http.port", "metricsProvider.httpPort": "http.port",
+    ]
+
     /// Names a key that differs only by capital letters, by one wrong, missing or moved letter, or
     /// by the prefix that it has as a property of Java.
-    private static func suggestion(for name: String) -> String {
+    private static func suggestion(
+        for name: String, _ spelling: (ConfigurationKey) -> String = \.name
+    ) -> String {
         let typed = Array(name.lowercased().trimmingPrefix("zookeeper.").utf8)
-        let similar = ConfigurationKey.all.first { key in
-            let letters = Array(key.name.lowercased().utf8)
+        let similar = ConfigurationKey.all.map(spelling).first { key in
+            let letters = Array(key.lowercased().utf8)
             guard abs(letters.count - typed.count) <= 1 else { return false }
             return letters.difference(from: typed).count <= 2
         }
-        let counterparts = [
-            "requireClientAuthScheme": "sessionRequireClientSASLAuth",
-            "admin.serverPort": "http.port", "metricsProvider.httpPort": "http.port",
-        ]
-        return (similar?.name ?? counterparts[name]).map { "; did you mean \($0)?" } ?? ""
+        // Many guides have this key, but ZooKeeper ignores it too.
+        let invented = name == "requireClientAuthScheme" ? "sessionRequireClientSASLAuth" : nil
+        return (similar ?? invented ?? counterparts[name]).map { "; did you mean \($0)?" } ?? ""
     }
 }
