@@ -188,17 +188,21 @@ package struct InvitedJoin {
         return false
     }
 
-    /// A script gets only the warning, because the data are kept.
+    /// Asks on the terminal. A script needs `--yes`.
     private func confirmLoss(upTo last: LastWrite) throws {
         warn(
             """
             this node has newer writes than the restored ensemble got, up to \(last.timeText) (zxid \(last.zxid)). \
             Joining moves them to \(present.directory)/set-aside. To go on with them, stop all members, and run `aviary restore` here: after the join, with their folder as its source
             """)
-        guard !isAgreed, isatty(STDERR_FILENO) == 1 else { return }
+        if isAgreed { return }
         // The standard input may have been the pipe with the invitation.
-        let terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC)
-        guard terminal >= 0 else { return }
+        let terminal = isatty(STDERR_FILENO) == 1 ? open("/dev/tty", O_RDONLY | O_CLOEXEC) : -1
+        guard terminal >= 0 else {
+            throw SetUpError(
+                "nothing was changed, and the invitation is still unused; add --yes to join without these writes"
+            )
+        }
         defer { close(terminal) }
         dup2(terminal, STDIN_FILENO)
         try requireConsent("Join without these writes?")
