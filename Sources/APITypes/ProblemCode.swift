@@ -181,6 +181,9 @@ package final class ProblemCode: Equatable, Sendable {
     package static let changeInProgress = ProblemCode(
         "change-in-progress", 409, "Members are changing",
         "Another change of the members came first. There is only one at a time.", isRetryable: true)
+    package static let onlyCopy: ProblemCode = ProblemCode(
+        "only-copy", 409, "Only copy of the history",
+        "The member has history that no other running member has yet.")
     package static let wouldLoseQuorum = ProblemCode(
         "would-lose-quorum", 409, "Would lose the quorum",
         """
@@ -381,7 +384,7 @@ extension ProblemCode: CaseIterable {
         badSnapshot, notHeld, noReport,
         fenceLost, failedDependency, sessionExpired, sessionMoved,
         notEnabled, noMember, memberExists, badMembers, staticMembers, changeInProgress,
-        wouldLoseQuorum, cannotLead,
+        onlyCopy, wouldLoseQuorum, cannotLead,
         zxidDiverged, ambiguousTime, historyGone, cursorExpired, cursorDiverged, preconditionFailed,
         tooLarge,
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,

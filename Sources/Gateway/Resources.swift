@@ -194,8 +194,10 @@ extension Resource {
         Resource(
             "/v1/cluster/members/{member}", metric: "member",
             .patch(
-                { $0.memberChanges.changeMember }, parameters: [], traits: [.json, .administrative]),
-            .delete({ $0.memberChanges.removeMember }, parameters: [], traits: .administrative)),
+                { $0.memberChanges.changeMember }, parameters: ["force"],
+                traits: [.json, .administrative]),
+            .delete(
+                { $0.memberChanges.removeMember }, parameters: ["force"], traits: .administrative)),
         Resource(
             "/v1/cluster/leadership", metric: "leadership",
             .post(

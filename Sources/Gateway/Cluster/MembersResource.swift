@@ -95,6 +95,7 @@ struct MembersResource: Sendable {
     ) throws(Problem) -> Reply {
         try call.refuseConditions(["If-None-Match"])
         let condition = try ReadCondition(headers: call.headers)
+        let isForced = try call.query.flag("force")
         guard node.status.allowsChanges else { throw Problem(.staticMembers) }
         return .current { () throws(Problem) in
             let old = node.status.membership
@@ -103,6 +104,7 @@ struct MembersResource: Sendable {
             }
             let new = try self.apply(plan, to: old)
             if new.lines == old.lines { return .now(self.answer(old, call, zxid: node.servedZxid)) }
+            if !isForced { try self.requireCopyOfHistory(leaving: old, for: new) }
             return self.submitAsAdministrator(.changeMembers(to: new, expected: old.version), call)
             { zxid in
                 // After this read, a quorum knows of the commit, so a removed member can be
@@ -119,6 +121,23 @@ struct MembersResource: Sendable {
                     return .now(answer)
                 }
             }
+        }
+    }
+
+    /// Refuses to remove a running member that has the only copy of some history.
+    private func requireCopyOfHistory(leaving old: Membership, for new: Membership) throws(Problem)
+    {
+        let members = watch.clusterState().view.members
+        let staying = members.filter { new[$0.id] != nil }.compactMap(\.history)
+        for member in members where old[member.id] != nil && new[member.id] == nil {
+            // ZooKeeper servers keep no history, so an ensemble that goes back to them gives it up.
+            guard !staying.isEmpty, member.history?.isOnlyCopy(beside: staying) == true else {
+                continue
+            }
+            throw Problem(
+                .onlyCopy,
+                "Member \(member.id) has the only copy of some history. Wait until another member has fetched it, or add force=true to give it up."
+            )
         }
     }
 

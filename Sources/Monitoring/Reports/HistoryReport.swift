@@ -29,6 +29,8 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
     /// The replaced member that stays until this member has its history.
     package var awaited: PeerID?
     package var shortfall: Shortfall?
+    /// Whether the member has lost the history before `floor`, or has never got it.
+    package var isIncomplete: Bool = false
 
     package init(
         floor: Zxid, fetch: Fetch? = nil, awaited: PeerID? = nil, shortfall: Shortfall? = nil
@@ -52,6 +54,7 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
         }
         awaited = json["waitsFor"]?.integer
         shortfall = json["shortfall"]?.text.flatMap(Shortfall.init)
+        isIncomplete = json["incomplete"] == .bool(true)
     }
 
     package func write(to json: inout JSONWriter) {
@@ -65,11 +68,17 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
             }
             json.member("waitsFor", ifPresent: awaited)
             json.member("shortfall", ifPresent: shortfall?.rawValue)
+            if isIncomplete { json.member("incomplete", true) }
         }
     }
 }
 
 extension HistoryReport {
+    /// Whether this member has history that the others lack, and have not let expire.
+    package func isOnlyCopy(beside others: [HistoryReport]) -> Bool {
+        others.allSatisfy { floor < $0.floor && ($0.isIncomplete || $0.fetch != nil) }
+    }
+
     /// The member that must keep running, because this member still needs its history.
     var source: PeerID? { fetch?.source ?? awaited }
 

@@ -10,7 +10,9 @@ package import Zab
 extension ClusterMonitor {
     package var historyReport: HistoryReport {
         let floor = node.history.floor
-        return historyFetch.withLock { $0.report(floor: floor, now: .now) }
+        var report = historyFetch.withLock { $0.report(floor: floor, now: .now) }
+        report.isIncomplete = node.history.hasHole
+        return report
     }
 
     /// What this node knows about the history of the members that it replaces, and of all others.

@@ -81,18 +81,37 @@ package struct MemberList: Sendable {
         return MemberList(client, try await client.send(request.repeatable()).json())
     }
 
-    /// Sends a request that removes a member, and warns if history is lost with it. `isDone` says
-    /// whether the other parts of the change were made.
+    /// How long a removal waits while no member fetches anything.
+    private static let fetchTimeout: Duration = .seconds(30)
+
+    /// Sends a request that removes a member. Unless it is forced, it waits until another member has that
+    /// member's history. `isDone` says whether the other parts of the change were made.
     func remove(
-        _ id: PeerID, by request: Request, isDone: (MemberList) -> Bool = { _ in true }
+        _ id: PeerID, by request: Request, isForced: Bool,
+        isDone: (MemberList) -> Bool = { _ in true }
     ) async throws(AviaryError) -> MemberList {
-        let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
-        let after = try await send(request) { self[id] != nil && $0[id] == nil && isDone($0) }
-        let staying = after.json[all: "members"].compactMap { $0["id"]?.integer }
-        if let warning = LastCopy.warning(leaving: id, staying: staying, cluster: cluster) {
-            printNotice(warning)
+        let request = request.with(parameter: "force", isForced ? "true" : nil)
+        var progress: (histories: [JSONValue?], at: ContinuousClock.Instant)?
+        while true {
+            do {
+                return try await send(request) { self[id] != nil && $0[id] == nil && isDone($0) }
+            } catch  where error.code == "only-copy" {
+                let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+                let histories = cluster[all: "members"].map { $0["history"] }
+                if progress == nil {
+                    printNotice("waiting until another member has the history of member \(id)")
+                }
+                if progress?.histories != histories { progress = (histories, .now) }
+                guard let progress, .now - progress.at < Self.fetchTimeout,
+                    await pause(.milliseconds(250))
+                else {
+                    throw AviaryError(
+                        .conflict, code: error.code,
+                        "nothing was changed: member \(id) has the only copy of some history, and no other member fetches it. See `aviary status`, or add --force to give it up"
+                    )
+                }
+            }
         }
-        return after
     }
 
     /// Adds or removes a member, and repeats this if the outcome is unknown. The second copy is

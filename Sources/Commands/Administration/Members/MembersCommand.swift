@@ -68,6 +68,7 @@ struct MembersCommand: AsyncParsableCommand {
             discussion: "Start the new member first, with `aviary join --observer`.")
         @Argument(help: "The number of the member that goes.") var old: PeerID
         @Argument(help: "The number of the member that takes its place.") var new: PeerID
+        @Flag(help: "Do not wait until another member has its history.") var force: Bool = false
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -75,7 +76,7 @@ struct MembersCommand: AsyncParsableCommand {
             let request = Request(.PATCH, MemberList.resourcePath(new)).with {
                 $0.member("replaces", old)
             }
-            return try await members.remove(old, by: request) { $0[new] != nil }
+            return try await members.remove(old, by: request, isForced: force) { $0[new] != nil }
         }
     }
 
@@ -83,11 +84,13 @@ struct MembersCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Remove a member. Stop it afterwards.")
         @Argument(help: "The number of the member.") var id: PeerID
+        @Flag(help: "Do not wait until another member has its history.") var force: Bool = false
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
         func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
-            try await members.remove(id, by: Request(.DELETE, MemberList.resourcePath(id)))
+            try await members.remove(
+                id, by: Request(.DELETE, MemberList.resourcePath(id)), isForced: force)
         }
     }
 
