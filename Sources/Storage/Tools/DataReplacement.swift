@@ -82,17 +82,12 @@ package struct DataReplacement {
             DataTree, HistoricTransaction
         )
     {
-        var (tree, renaming) = restoration.successorState()
-        var steps: [(SessionID, Txn)] = tree.sessions.map {
-            ($0.id, .closeSession(paths: tree.ephemerals(of: $0.id)))
-        }
-        steps += values.map {
-            (.none, .setData(path: $0, data: $1, version: (tree.stat(of: $0)?.version ?? 0) + 1))
-        }
-        var changes = renaming.changes
-        for (session, txn) in steps {
+        var (tree, changes) = restoration.successorState()
+        for (path, data) in values {
+            let txn = Txn.setData(
+                path: path, data: data, version: (tree.stat(of: path)?.version ?? 0) + 1)
             let header = TxnHeader(
-                session: session, cxid: 0, zxid: restoration.base, time: now, type: txn.type)
+                session: .none, cxid: 0, zxid: restoration.base, time: now, type: txn.type)
             changes += tree.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
         }
         for index in changes.indices { changes[index].position = Int32(index) }

@@ -5,8 +5,8 @@ package import ZnodeTree
 /// An earlier state that was read from a source. It can be written as a new data directory.
 ///
 /// The state at a zxid is exactly what every member had after this transaction. It is made from a
-/// snapshot and the later transactions in the log, up to this zxid. It includes the sessions and
-/// ephemerals of that time. The sessions expire if their clients do not renew them.
+/// snapshot and the later transactions in the log, up to this zxid. The new directory has
+/// no sessions: a client could otherwise keep its session, and believe in a lock that it took later.
 ///
 /// The new directory has no log and no identity, and starts a new ensemble. Its state and its epoch
 /// files get a new epoch. This epoch is higher than any epoch that the old ensemble may have used,
@@ -227,8 +227,9 @@ package struct Restoration: Sendable {
         }
     }
 
-    /// The tree for the new directory. It has the id of a new ensemble, which `change` has given it.
-    func successorState() -> (tree: DataTree, change: TxnResult) {
+    /// The tree for the new directory, and how it differs from `tree`. It has the id of a new
+    /// ensemble, and no sessions.
+    func successorState() -> (tree: DataTree, changes: [Change]) {
         var successor = tree
         // The new ensemble has the members of its configuration. Members with a higher version than
         // 0 would replace them.
@@ -242,12 +243,16 @@ package struct Restoration: Sendable {
                 by: .random(in: .min ... .max), after: zxid, from: base)
             txn = .setData(path: SystemPath.lineage, data: next.data, version: stat.version + 1)
         }
-        let header = TxnHeader(
-            session: .none, cxid: 0, zxid: base,
-            time: tree.stat(of: SystemPath.lineage)?.mtime ?? 0,
-            type: txn.type)
-        let change = successor.apply(TxnRecord(header: header, txn: txn, digest: nil))
-        return (successor, change)
+        let ends: [(SessionID, Txn)] = tree.sessions.map {
+            ($0.id, .closeSession(paths: tree.ephemerals(of: $0.id)))
+        }
+        let time = tree.stat(of: SystemPath.lineage)?.mtime ?? 0
+        let changes = ([(.none, txn)] + ends).flatMap { session, txn in
+            let header = TxnHeader(
+                session: session, cxid: 0, zxid: base, time: time, type: txn.type)
+            return successor.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
+        }
+        return (successor, changes)
     }
 
     /// The text that `aviary data restore` prints.
@@ -259,7 +264,8 @@ package struct Restoration: Sendable {
             """
             \(output): the state at \(zxid), \(tree.nodeCount) znodes, \(tree.sessionCount) \
             sessions, digest \(hexadecimal(tree.digest)), epochs \(epoch)
-            """
+            """,
+            "all sessions have ended there, with their locks and ephemerals",
         ]
         if tree.find(SystemPath.aviary) != nil {
             lines.append(
