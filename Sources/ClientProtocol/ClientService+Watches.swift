@@ -49,7 +49,8 @@ extension ClientService {
         }
         restore(earlier.exists, .data) { stat in stat == nil ? nil : .created }
         restore(earlier.children, .children) { stat in
-            stat.map { $0.pzxid > earlier.zxid ? .childrenChanged : nil } ?? .deleted
+            stat.map { $0.pzxid > earlier.zxid || $0.hasCounterEnded ? .childrenChanged : nil }
+                ?? .deleted
         }
         restore(earlier.persistent, .persistent) { _ in nil }
         restore(earlier.recursive, .recursive) { _ in nil }

@@ -7,6 +7,8 @@ extension Identity {
     /// Marks the writes of a rollback or an import. No client can prove this identity, and a leader
     /// that does not know it ignores it.
     package static let restorer = Identity(scheme: "aviary", id: "restore")
+    /// Marks a lock's entry whose order does not depend on its number. No client can prove it either.
+    package static let orderedByCreation: Identity = Identity(scheme: "aviary", id: "czxid")
 }
 
 extension DataTree {
@@ -23,4 +25,7 @@ extension Stat {
     package var sequenceCounter: Int32 {
         Int32(clamping: (Int64(UInt32(bitPattern: cversion)) + Int64(numChildren)) / 2)
     }
+
+    /// Whether the counter has reached its last number. A new child then changes only `numChildren`.
+    package var hasCounterEnded: Bool { sequenceCounter == .max }
 }

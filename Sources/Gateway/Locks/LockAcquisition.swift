@@ -195,6 +195,9 @@ struct LockAcquisition: Sendable {
         let acl = node.served.read { $0.acl(of: path) }
         var caller = call.caller
         caller.mayWriteEntries = true
+        if node.served.read({ $0.stat(of: path)?.sequenceCounter }) ?? 0 > 2_000_000_000 {
+            caller.identities.append(.orderedByCreation)
+        }
         // The write may be committed after the client has got an error. The client then does not
         // know that it has an entry, so it must not keep the entry.
         caller.learnsLate = { outcome in

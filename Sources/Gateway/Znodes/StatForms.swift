@@ -20,12 +20,14 @@ struct ZnodeState: JSONWritable, Sendable {
     }
 
     var tag: EntityTag {
-        .znode(mzxid: stat.mzxid, pzxid: stat.pzxid, aversion: stat.aversion)
+        .znode(mzxid: stat.mzxid, pzxid: stat.pzxid, aversion: tagVersion)
     }
     var rawTag: EntityTag { .raw(mzxid: stat.mzxid) }
     var childrenTag: EntityTag {
-        .children(pzxid: stat.pzxid, mzxid: stat.mzxid, aversion: stat.aversion)
+        .children(pzxid: stat.pzxid, mzxid: stat.mzxid, aversion: tagVersion)
     }
+    /// Both numbers only grow until a deletion changes `pzxid`, so their sum tells states apart.
+    private var tagVersion: Int32 { stat.aversion &+ (stat.hasCounterEnded ? stat.numChildren : 0) }
     var aclTag: EntityTag { .acl(czxid: stat.czxid, aversion: stat.aversion) }
 
     var modeName: StaticString {

@@ -57,6 +57,13 @@ private struct WriteRefusals {
     ) -> Problem {
         switch refusal.reason {
         case .code(.quotaExceeded): return quotaExceeded(at: path, zxid: refusal.zxid)
+        case .code(.badArguments)
+        where path?.parent.flatMap({ parent in node.served.read { $0.stat(of: parent) } })?
+            .hasCounterEnded == true:
+            return Problem(
+                .badRequest,
+                "The folder's counter has reached its end, so it gives no more sequential names. Delete the folder and create it again.",
+                path: path, zxid: refusal.zxid)
         case .code(let error):
             guard let code = ProblemCode.matching(error) else {
                 return Problem(.internalError, "ZooKeeper error \(error.rawValue).", path: path)

@@ -26,6 +26,10 @@ extension RequestPreparer {
         var number = parent.stat.cversion
         if operation.mode.isSequential {
             number = try nextSequenceNumber(after: operation.path, in: parent, request, tree)
+            // The counter stays at its last number, so two waiting clients would both be the first.
+            guard number < .max || request.input.identities.contains(.orderedByCreation) else {
+                throw .badArguments
+            }
             path.appendSequence(number)
         } else if let restored = path.sequenceNumber, request.input.identities.contains(.restorer) {
             number = max(number, restored)
