@@ -12,10 +12,10 @@ package struct DiskSpace: Equatable, Sendable {
 }
 
 extension DiskSpace {
-    /// Nil if the system reports an error.
+    /// Nil if the system reports an error, or no size.
     package init?(of folder: String) {
         var figures = statvfs()
-        guard statvfs(folder, &figures) == 0 else { return nil }
+        guard statvfs(folder, &figures) == 0, figures.f_blocks > 0 else { return nil }
         totalBytes = Int64(clamping: UInt64(figures.f_blocks) &* UInt64(figures.f_frsize))
         freeBytes = Int64(clamping: UInt64(figures.f_bavail) &* UInt64(figures.f_frsize))
     }

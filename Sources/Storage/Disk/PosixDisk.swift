@@ -6,6 +6,10 @@ package final class PosixDisk: Disk {
     /// With fewer free inodes than this, a disk counts as full.
     private static let minInodes: fsfilcnt_t = 100
 
+    /// Stands for the size of a file system that reports none, such as ramfs. Only a failed write
+    /// shows that it is full.
+    private static let unknownBytes: Int = 1 << 50
+
     package init() {}
 
     package func makeDirectory(_ path: String) throws(StorageError) {
@@ -109,6 +113,7 @@ package final class PosixDisk: Disk {
 
     package func freeBytes(in directory: String) throws(StorageError) -> Int {
         let figures = try fileSystem(of: directory)
+        if figures.f_blocks == 0 { return Self.unknownBytes }
         // Without free inodes, no new log or snapshot can be created. Some file systems have no
         // limit for inodes, and report a total of 0.
         if figures.f_files > 0, figures.f_favail < PosixDisk.minInodes { return 0 }
@@ -123,6 +128,7 @@ package final class PosixDisk: Disk {
             directory = parentDirectory(of: directory)
         }
         let figures = try fileSystem(of: directory)
+        if figures.f_blocks == 0 { return Self.unknownBytes }
         return Int(clamping: UInt64(figures.f_blocks) &* UInt64(figures.f_frsize))
     }
 
