@@ -153,7 +153,7 @@ package struct RestoreCommand: AsyncParsableCommand {
     private func restore(
         _ present: ExistingNode, _ asked: SetUpRecord, authority given: CertificateAuthority.Pair?
     ) async throws {
-        // On a new machine, the package has started a single node. That one can be stopped later.
+        // A single node that is no member can be stopped later.
         if try present.home.isRunning(in: present.directory),
             source == nil || !present.servers.isEmpty
         {
