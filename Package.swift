@@ -97,7 +97,9 @@ let package = Package(
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .target(
             name: "PeerTransport",
-            dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging],
+            dependencies: [
+                "Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging,
+            ],
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
@@ -118,6 +120,7 @@ let package = Package(
             name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         // Calls of the system that Swift cannot make.
         .systemLibrary(name: "CProcess"),
+        .target(name: "LocalUsers", dependencies: ["CProcess"], swiftSettings: strict),
         // Keeps libdispatch from ending the process when no file descriptor is free.
         .target(
             name: "CDispatchMonitor", linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=open"])]),
@@ -127,7 +130,8 @@ let package = Package(
             providers: [.apt(["libmicrohttpd-dev"])]),
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
         .target(
-            name: "HTTPServer", dependencies: ["CMicroHTTPD", "CProcess", "Jute", "TLS"],
+            name: "HTTPServer",
+            dependencies: ["CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
             swiftSettings: inlined),
 
         // MARK: The public client. It imports nothing of the node.
@@ -207,7 +211,8 @@ let package = Package(
             name: "Gateway",
             dependencies: [
                 "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "JSON",
-                "JWT", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport", "Replica",
+                "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport",
+                "Replica",
                 "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),
@@ -215,6 +220,7 @@ let package = Package(
         .target(
             name: "ClientPort",
             dependencies: [
+                "Access",
                 "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Storage",
                 "TLS", "Zab", "ZnodeTree", logging, nioCore,
             ],
@@ -400,7 +406,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "HTTPServerTests",
-            dependencies: ["HTTPServer", "Simulation", "TLS", "TLSTesting"],
+            dependencies: ["LocalUsers", "HTTPServer", "Simulation", "TLS", "TLSTesting"],
             swiftSettings: strict),
         .testTarget(
             name: "SettingsTests",

@@ -51,7 +51,7 @@ package final class Gateway: HTTPHandler {
         members: ClusterMonitor, disk: any Disk, logger: Logger
     ) {
         context = GatewayContext(node, options)
-        admission = AdmissionControl(context)
+        admission = AdmissionControl(context, logger: logger)
         freshness = Freshness(node)
         let auditor = Auditor(
             AuditLog(options.audit, disk: disk, clock: { node.wallClock }, logger: logger),

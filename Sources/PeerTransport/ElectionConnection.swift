@@ -47,6 +47,7 @@ final class ElectionConnection: ChannelInboundHandler {
     /// socket before the write returns. These bytes are processed in a later turn of the loop,
     /// because `send` must not call the transport.
     private var isWriting = false
+    private var isUserAdmitted: Bool
 
     /// - Parameters:
     ///   - channel: The socket. The connection is added to its pipeline.
@@ -60,6 +61,7 @@ final class ElectionConnection: ChannelInboundHandler {
         self.channel = channel
         self.number = number
         self.transport = transport
+        isUserAdmitted = !transport.configuration.checksUsers
         stage = helloTimeout == nil ? .messages : .hello
         scheduleSilenceCheck()
         guard let helloTimeout else { return }
@@ -140,11 +142,14 @@ final class ElectionConnection: ChannelInboundHandler {
     private func processInput() {
         do {
             if stage == .hello, let hello = try ElectionHello.read(from: &received) {
+                // A server that only asks for a call back has closed its socket already.
+                try checkUser(mayBeUnknown: true)
                 helloDeadline?.cancel()
                 stage = .messages
                 transport?.received(hello, on: self)
             }
             while stage == .messages, let message = try nextMessage(), let peer {
+                try checkUser(mayBeUnknown: false)
                 transport?.onMessage(peer, message)
             }
         } catch let refusal as ElectionHello.Refusal {
@@ -157,6 +162,14 @@ final class ElectionConnection: ChannelInboundHandler {
         } else {
             received.discardReadBytes()
         }
+    }
+
+    private func checkUser(mayBeUnknown: Bool) throws(End) {
+        if isUserAdmitted { return }
+        guard let refusal = channel.userRefusal else { return isUserAdmitted = true }
+        if mayBeUnknown, refusal == .unknownUser { return }
+        transport?.warn(of: refusal, on: channel)
+        throw .failed(refusal.description)
     }
 
     private func nextMessage() throws(End) -> [UInt8]? {

@@ -38,6 +38,8 @@ package final class ElectionTransport {
         /// times `syncLimit`.
         package var helloTimeout = Duration.seconds(10)
         package var tls: MemberTLS?
+        /// Whether connections on loopback need TLS, or the node's own user.
+        package var checksUsers: Bool = false
         package var bindAttempts = 3
         package var bindRetryDelay = Duration.seconds(1)
 
@@ -93,6 +95,7 @@ package final class ElectionTransport {
     private var isStopped = false
     private var nextAnonymousID: PeerID = -1
     private var connectionCount = 0
+    private var lastUserWarning: NIODeadline = .distantPast
 
     package init(_ configuration: Configuration, eventLoop: any EventLoop, logger: Logger) {
         self.configuration = configuration
@@ -190,6 +193,12 @@ package final class ElectionTransport {
 }
 
 extension ElectionTransport {
+    func warn(of refusal: UserRefusal, on channel: any Channel) {
+        guard NIODeadline.now() > lastUserWarning + .seconds(10) else { return }
+        lastUserWarning = .now()
+        logger.warning("refused the connection with \(channel.remoteName): \(refusal)")
+    }
+
     // MARK: Sending and dialing
 
     /// Sends the waiting message to a peer if the socket is writable.

@@ -30,6 +30,8 @@ package final class LeaderConnection {
     package var onReadComplete: () -> Void = {}
     /// Called when the connection has ended or could not be made.
     package var onClosed: (CloseReason) -> Void = { _ in }
+    /// Whether a connection on loopback needs TLS, or the node's own user.
+    package var checksUser: Bool = false
 
     private let eventLoop: any EventLoop
     private let logger: Logger
@@ -53,7 +55,8 @@ package final class LeaderConnection {
         dial.start(to: address, timeout: timeout) { [self] result in
             do {
                 connection = try QuorumConnection(
-                    channel: result.get(), id: 0, from: .leader, owner: self)
+                    channel: result.get(), id: 0, from: .leader, checksUser: checksUser, owner: self
+                )
             } catch {
                 if case .success(let channel) = result { channel.close(promise: nil) }
                 logger.debug(

@@ -33,11 +33,13 @@ final class QuorumConnection: ChannelInboundHandler {
     private static let keptCapacity = 1 << 20
 
     let id: ConnectionID
-    private let channel: any Channel
+    let channel: any Channel
     private let outboundLimit: Int
     /// Not `weak`, see `WeakLink`. An owner closes its connections in its `deinit`.
     private unowned var owner: (any QuorumConnectionOwner)?
     private var isOpen = true
+    /// Whether the other side's Unix user must still be checked.
+    private var checksUser: Bool
     /// Why this side has closed the connection; nil if the other side has closed it.
     private var reason: CloseReason?
 
@@ -64,12 +66,14 @@ final class QuorumConnection: ChannelInboundHandler {
     ///   - source: Whether the other side is a leader or a learner.
     ///   - outboundLimit: How many bytes may wait to be sent, not counting a snapshot. At least
     ///     1 MiB.
+    ///   - checksUser: Whether a connection on loopback needs TLS, or the node's own user.
     ///   - owner: Gets the callbacks.
     /// - Throws: An error of NIO if the channel is already closed.
     init(
         channel: any Channel, id: ConnectionID, from source: LearnerStreamDecoder.Source,
-        outboundLimit: Int = 64 << 20, owner: any QuorumConnectionOwner
+        outboundLimit: Int = 64 << 20, checksUser: Bool = false, owner: any QuorumConnectionOwner
     ) throws {
+        self.checksUser = checksUser
         self.channel = channel
         self.id = id
         self.outboundLimit = outboundLimit
@@ -230,6 +234,9 @@ extension QuorumConnection {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard isOpen else { return }
+        if exchange(&checksUser, with: false), let refusal = channel.userRefusal {
+            return fail(.failed(refusal.description))
+        }
         unwrapInboundIn(data).withUnsafeReadableBytes { decoder.feed($0) }
         if isWriting { processInputLater() } else { processInput() }
     }

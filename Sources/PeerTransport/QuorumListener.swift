@@ -24,6 +24,8 @@ package final class QuorumListener {
     /// answers.
     package var onReadComplete: () -> Void = {}
     package var onClosed: (ConnectionID, CloseReason) -> Void = { _, _ in }
+    /// Whether connections on loopback need TLS, or the node's own user.
+    package var checksUsers: Bool = false
 
     private let eventLoop: any EventLoop
     private let logger: Logger
@@ -153,7 +155,7 @@ package final class QuorumListener {
         lastID += 1
         let id = lastID
         let connection = try QuorumConnection(
-            channel: channel, id: id, from: .learner, outboundLimit: outboundLimit, owner: self)
+            channel: channel, id: id, from: .learner, outboundLimit: outboundLimit, checksUser: checksUsers, owner: self)
         connections[id] = connection
         // The address is known only after the channel has been registered.
         eventLoop.assumeIsolated().execute { [self] in

@@ -18,6 +18,14 @@ extension Channel {
     package func peerCertificate() throws -> Certificate? {
         try pipeline.syncOperations.handler(type: TLSHandler.self).stream?.peer
     }
+
+    /// Nil without TLS.
+    var tlsStream: TLSStream? {
+        // The error only says that the pipeline has no such handler.
+        (try? pipeline.syncOperations.handler(type: TLSHandler.self))?.stream
+    }
+
+    var isEncrypted: Bool { tlsStream != nil }
 }
 
 /// Encrypts a connection. It is the first handler of the pipeline. The other handlers are added

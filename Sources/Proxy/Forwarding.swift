@@ -54,9 +54,11 @@ struct Forwarding: Sendable {
         }
     }
 
-    /// `timeout` applies unless the client states its own.
+    /// `timeout` applies unless the client states its own. `isOfStranger` is true unless the request
+    /// comes from the proxy's own user.
     init(
-        _ head: HTTPRequestHead, _ route: RouteSummary, body: [UInt8] = [], timeout: Duration,
+        _ head: HTTPRequestHead, _ route: RouteSummary, body: [UInt8] = [],
+        isOfStranger: Bool = false, timeout: Duration,
         now: ContinuousClock.Instant
     )
         throws(Problem)
@@ -65,6 +67,11 @@ struct Forwarding: Sendable {
         let timeout = try Self.statedTimeout(head, query) ?? timeout
         manner = Self.manner(of: head, route, query)
         request = try Self.request(for: head)
+        // A node on loopback would take the request for one of the proxy's user.
+        if isOfStranger || head.isVersion10, request.headers["Via"] == nil {
+            request = request.with(
+                header: "Via", "\(head.isVersion10 ? "1.0" : "1.1") aviary-proxy")
+        }
         // The answer is "ready" if any node is, and a health check must not wait for that.
         limit =
             ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
@@ -176,9 +183,7 @@ struct Forwarding: Sendable {
             request = request.with(
                 header: name, request.headers[name].map { $0 + ", " + value } ?? value)
         }
-        // For a node, HTTP/1.0 is a sign of a proxy whose clients may be anywhere.
-        let isUnmarked = head.isVersion10 && request.headers["Via"] == nil
-        return request.with(header: "Via", isUnmarked ? "1.0 aviary-proxy" : nil)
+        return request
     }
 
     /// The spelling under which the client looks for a header, such as `Idempotency-Key`.

@@ -24,14 +24,17 @@ struct LendingRule: Sendable {
 
     let hasLogin: Bool
     let user: UInt32
-    /// In a user namespace, all users without a mapping appear as this one.
-    let overflowUser: UInt32
 
     /// Nil if the request gets the login.
     func reasonToWithhold(from head: HTTPRequestHead) -> Reason? {
         if head.headers.contains("Authorization") { return .ownCredentials }
         guard hasLogin else { return .noLogin }
-        guard let peer = head.context.peerUser, peer != overflowUser else { return .unknownUser }
+        return doubt(about: head)
+    }
+
+    /// Nil if the request comes from the proxy's own user, and not for a foreign page.
+    func doubt(about head: HTTPRequestHead) -> Reason? {
+        guard let peer = head.context.peerUser else { return .unknownUser }
         guard peer == user else { return .otherUser }
         if head.isVersion10 || head.headers.containsName(where: Self.marksProxy) {
             return .forwarded

@@ -34,8 +34,7 @@ package struct ProxyCommand: AsyncParsableCommand {
                 "\(own) is the proxy's own address. Name the nodes, or choose another --port")
         }
         let relay = Relay(login: login, anonymous: anonymous)
-        let lending = LendingRule(
-            hasLogin: login != nil, user: geteuid(), overflowUser: Self.overflowUser())
+        let lending = LendingRule(hasLogin: login != nil, user: geteuid())
         var configuration = HTTPServerConfiguration()
         configuration.port = Int(port)
         configuration.findsPeerUsers = true
@@ -94,12 +93,5 @@ package struct ProxyCommand: AsyncParsableCommand {
                 printNotice("the proxy runs, but cannot show your rights: \(error)")
             }
         }
-    }
-
-    private static func overflowUser() -> UInt32 {
-        let content = FileManager.default.contents(atPath: "/proc/sys/kernel/overflowuid") ?? Data()
-        let text = String(decoding: content, as: UTF8.self)
-        // The file is hidden from some services. The kernel's default then applies.
-        return UInt32(text.trimmingCharacters(in: .newlines)) ?? 65_534
     }
 }

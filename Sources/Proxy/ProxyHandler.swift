@@ -51,7 +51,9 @@ final class ProxyHandler: HTTPHandler {
         do {
             try Forwarding.check(request.head, route, members: relay.anonymous.endpoints)
             forwarding = try Forwarding(
-                request.head, route, body: request.body, timeout: timeout, now: .now)
+                request.head, route, body: request.body,
+                isOfStranger: lending.doubt(about: request.head) != nil, timeout: timeout, now: .now
+            )
         } catch {
             return error.response()
         }

@@ -16,11 +16,11 @@ extension Configuration {
         }
     }
 
-    /// Whether only this machine's programs seem to be clients. They get a role without `http.anonymous`.
+    /// Whether the node is on loopback, and has no setting for access. Its own user and root are then
+    /// administrators.
     package var isPrivate: Bool {
-        // With `http.hosts`, a proxy probably forwards the requests of other machines.
-        http.address.isLoopback && http.tokensFile == nil
-            && (gateway.hosts + http.web.hosts).isEmpty
+        http.address.isLoopback && http.tokensFile == nil && http.anonymous == nil
+            && http.token == nil && http.clientAuthorities == nil
     }
 
     /// Where other machines reach a managed member.

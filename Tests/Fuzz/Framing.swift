@@ -24,7 +24,11 @@ final class Framing {
     init(_ gateway: Gateway) throws {
         var secure = HTTPServerConfiguration()
         secure.tls = TLSProfile(try TestAuthority().context("a"), .client(isRequired: false))
-        servers = [HTTPServerConfiguration(), secure].map { HTTPServer($0, handler: gateway) }
+        servers = [HTTPServerConfiguration(), secure].map { settings in
+            var settings = settings
+            settings.findsPeerUsers = true
+            return HTTPServer(settings, handler: gateway)
+        }
         client = TLSProfile(try TLSContext(TLSContext.Settings()), .none)
         for server in servers { try server.start() }
     }

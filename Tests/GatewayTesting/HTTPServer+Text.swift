@@ -12,13 +12,13 @@ extension HTTPHeaders {
 extension HTTPRequestHead {
     package convenience init(
         method: HTTPMethod, target: String, headers: [(name: String, value: String)] = [],
-        peerAddress: String = "127.0.0.1", contentLength: Int? = 0
+        peerAddress: String = "127.0.0.1", contentLength: Int? = 0, peerUser: UInt32? = 0
     ) {
         self.init(
             method: method, target: Array(target.utf8),
             context: RequestContext(
                 headers: HTTPHeaders(headers), peerAddress: peerAddress,
-                contentLength: contentLength))
+                contentLength: contentLength, peerUser: peerUser))
     }
 }
 

@@ -175,9 +175,9 @@ package enum LoneGatewayError: Error {
 }
 
 extension AccessOptions {
-    /// Does what the setting `http.token` does.
+    /// Does what the settings `http.token` and `http.anonymous=write` do.
     package mutating func setToken(_ token: String) {
         adminToken = Principal.Proof(token: token.utf8)
-        trustsLocalClients = false
+        (trustsLocalClients, anonymous) = (false, .write)
     }
 }

@@ -3,7 +3,7 @@ import Testing
 @testable import Proxy
 
 @Suite struct LendingRuleTests {
-    let rule = LendingRule(hasLogin: true, user: 1_000, overflowUser: 65_534)
+    let rule = LendingRule(hasLogin: true, user: 1_000)
 
     @Test(
         arguments: [
@@ -44,7 +44,7 @@ import Testing
             (65_534, 65_534, .unknownUser),
         ] as [(own: UInt32, peer: UInt32?, reason: LendingRule.Reason?)])
     func `only a certain owner counts`(own: UInt32, peer: UInt32?, reason: LendingRule.Reason?) {
-        let rule = LendingRule(hasLogin: true, user: own, overflowUser: 65_534)
+        let rule = LendingRule(hasLogin: true, user: own)
         #expect(rule.reasonToWithhold(from: head(user: peer)) == reason)
     }
 
@@ -53,7 +53,7 @@ import Testing
     }
 
     @Test func `without a login, nothing is lent`() {
-        let rule = LendingRule(hasLogin: false, user: 1_000, overflowUser: 65_534)
+        let rule = LendingRule(hasLogin: false, user: 1_000)
         #expect(rule.reasonToWithhold(from: head()) == .noLogin)
     }
 }

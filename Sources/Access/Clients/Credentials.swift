@@ -3,6 +3,23 @@ package import Jute
 
 /// Who a client is, as far as this node can tell.
 package struct Credentials: Sendable {
+    /// Why a client without credentials is no administrator, on a node that trusts its own user.
+    package enum LocalDoubt: Sendable {
+        case otherUser, unknownUser, forwarded
+
+        package var explanation: String {
+            let cause =
+                switch self {
+                case .otherUser: "Only the node's own Unix user and root need no token."
+                case .unknownUser: "The kernel does not tell whose connection this is."
+                case .forwarded:
+                    "A request that has passed a proxy, or uses HTTP/1.0, needs a token."
+                }
+            return cause
+                + " The administrator's is in the file admin-token, in the node's data directory."
+        }
+    }
+
     /// The identities that are compared with ACLs: `ip` for the address, `digest` for each
     /// password, `x509` for the certificate, and `super` for an administrator with credentials.
     package var identities: [Identity]
@@ -21,6 +38,7 @@ package struct Credentials: Sendable {
     package var isAnonymous: Bool = false
     /// Whether a page of an unlisted origin has sent the request. Its credentials were not even read.
     package var isForeignPage: Bool
+    package var localDoubt: LocalDoubt?
     /// See `ClientCounts`.
     package var countingSlot: Int16 = 0
     /// Whether the client no longer has the same rights; nil if they cannot change.
@@ -77,7 +95,10 @@ package struct Credentials: Sendable {
             )
         }
         let isUnlisted = principal == nil && identities.contains { $0.scheme == "x509" }
-        let hint = isUnlisted ? "Your certificate has no line in http.tokens." : "See /v1/whoami."
+        let hint =
+            isUnlisted
+            ? "Your certificate has no line in http.tokens."
+            : localDoubt?.explanation ?? "See /v1/whoami."
         throw Problem(
             areGiven ? .forbidden : .unauthenticated,
             "This needs the role \(needed), and your role is \(role). \(hint)")

@@ -54,6 +54,11 @@ package final class Principal: Equatable, Sendable {
         package let role: Role
         /// Nil if the line names none, which means the whole tree.
         package let subtree: ZnodePath?
+
+        package init(role: Role, subtree: ZnodePath?) {
+            self.role = role
+            self.subtree = subtree
+        }
     }
 
     package init(

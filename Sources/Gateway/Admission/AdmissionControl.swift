@@ -2,9 +2,11 @@ import APITypes
 import Access
 import HTTPServer
 import Jute
+import Logging
 import Node
 import PeerTransport
 import Replica
+import Synchronization
 
 /// Decides who may ask what, how often, and with how much memory.
 final class AdmissionControl: Sendable {
@@ -15,9 +17,12 @@ final class AdmissionControl: Sendable {
     private let nonces = ReplayGuard()
     let budget: RequestBudget
     let rateLimit: RateLimit
+    private let logger: Logger
+    private let hasReportedUnknownUser: Atomic<Bool> = Atomic(false)
 
-    init(_ context: GatewayContext) {
+    init(_ context: GatewayContext, logger: Logger) {
         let options = context.options
+        self.logger = logger
         self.context = context
         publicReads = PublicReads(access: context.access)
         budget = RequestBudget(options.budget)
@@ -69,8 +74,13 @@ final class AdmissionControl: Sendable {
         do {
             try requireRole(for: match, head, credentials)
         } catch {
-            guard try publicReads.admit(match, &credentials) else { throw error }
-            return match
+            if try publicReads.admit(match, &credentials) { return match }
+            if let doubt = credentials.localDoubt, doubt == .unknownUser,
+                !hasReportedUnknownUser.exchange(true, ordering: .relaxed)
+            {
+                logger.warning("a request without a token was refused. \(doubt.explanation)")
+            }
+            throw error
         }
         if match.traits.contains(.severalPaths) { try publicReads.admit(match, &credentials) }
         return match

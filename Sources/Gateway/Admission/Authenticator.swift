@@ -4,6 +4,7 @@ package import HTTPServer
 import JSON
 import JWT
 import Jute
+import LocalUsers
 import Node
 import Synchronization
 
@@ -14,8 +15,9 @@ package struct AccessOptions: Sendable {
     /// The content of the file `http.tokens` at the start.
     package var principals = TokensFileEntries()
     /// The role of clients without a token or a listed certificate (`http.anonymous`).
-    package var anonymous = Role.write
-    /// Whether anonymous clients are administrators, unless a proxy has forwarded their request.
+    package var anonymous = Role.none
+    /// Whether the node's own user and root are administrators without credentials, unless a proxy has
+    /// forwarded their request.
     /// True only for a node on loopback that has no settings for access at all.
     package var trustsLocalClients = true
     /// ZooKeeper's super user, as `user:base64(sha1("user:password"))`; nil if there is none.
@@ -38,7 +40,7 @@ package final class Authenticator: Sendable {
     private let replacements = Atomic(0)
 
     /// Changes after the principals have changed.
-    var version: Int { replacements.load(ordering: .acquiring) + (ensemble?.version ?? 0) }
+    package var version: Int { replacements.load(ordering: .acquiring) + (ensemble?.version ?? 0) }
 
     /// The content of the file `http.tokens`.
     package var file: TokensFileEntries { principals.withLock { $0 } }
@@ -98,17 +100,10 @@ package final class Authenticator: Sendable {
             credentials.hasMemberCertificate = certificate.isOfMember
             if !certificate.isOfMember, !certificate.subject.isEmpty {
                 credentials.identities.append(Identity(scheme: "x509", id: certificate.subject))
-                credentials.principal = findPrincipal(Principal.Proof(subject: certificate.subject))
             }
-            // Such a name comes first, because many certificates with names share one subject.
-            if !certificate.isOfMember,
-                let named = certificate.otherNames.compactMap({ findPrincipal(.otherName($0)) })
-                    .first
-            {
-                credentials.principal = named
-            }
+            if !certificate.isOfMember { credentials.principal = self.owner(of: certificate) }
         }
-        var owner = try strongTokenOwner(in: head.headers)
+        var owner: Principal? = try strongTokenOwner(in: head.headers)
         if owner == nil { owner = try passwordTokenOwner(in: head.headers, &credentials) }
         if let owner { credentials.principal = owner }
         if head.headers.contains("Aviary-Auth")
@@ -135,9 +130,29 @@ package final class Authenticator: Sendable {
             credentials.role = .admin
             credentials.identities.append(Identity(scheme: "super", id: ""))
         } else {
-            credentials.role = credentials.principal?.role ?? anonymousRole(head)
+            credentials.role = credentials.principal?.role ?? options.anonymous
+            if credentials.principal == nil, options.trustsLocalClients {
+                credentials.localDoubt = Authenticator.doubt(aboutLocalClient: head)
+                if credentials.localDoubt == nil { credentials.role = .admin }
+            }
         }
         return credentials
+    }
+
+    private func owner(of certificate: ClientCertificate) -> Principal? {
+        // A name comes first, because many certificates with names share one subject.
+        let subjects =
+            certificate.subject.isEmpty ? [] : [Principal.Proof(subject: certificate.subject)]
+        return (certificate.otherNames.map(Principal.Proof.otherName) + subjects).lazy
+            .compactMap(findPrincipal).first
+    }
+
+    /// What a client of ZooKeeper's port may do: the same as with this certificate over HTTP, or without
+    /// any. Nil if access is not replicated, so that only ACLs apply there.
+    package func grants(of certificate: ClientCertificate?) -> [Principal.Grant]? {
+        guard ensemble?.table.list != nil else { return nil }
+        return certificate.flatMap { owner(of: $0) }?.grants
+            ?? [Principal.Grant(role: options.anonymous, subtree: nil)]
     }
 
     /// The owner of a token that is too long to be guessed. Such a token does not count for
@@ -288,9 +303,9 @@ package final class Authenticator: Sendable {
         }
     }
 
-    private func anonymousRole(_ head: HTTPRequestHead) -> Role {
-        options.trustsLocalClients && !Authenticator.mayBeForwarded(head)
-            ? .admin : options.anonymous
+    private static func doubt(aboutLocalClient head: HTTPRequestHead) -> Credentials.LocalDoubt? {
+        guard let user = head.context.peerUser else { return .unknownUser }
+        return !LocalUser.isOwn(user) ? .otherUser : mayBeForwarded(head) ? .forwarded : nil
     }
 
     /// Whether the request has a sign of a proxy. Not every proxy leaves one. Older versions of

@@ -1,3 +1,4 @@
+import LocalUsers
 internal import Synchronization
 internal import TLS
 
@@ -107,7 +108,7 @@ final class Connection: @unchecked Sendable {
         self.loop = loop
         socket = handle.socket
         peerAddress = handle.peerAddress
-        peerUser = loop.configuration.findsPeerUsers ? userOfPeer(handle.socket) : nil
+        peerUser = loop.configuration.findsPeerUsers ? LocalUser.ofPeer(handle.socket) : nil
         progress = TransferProgress(now: loop.now)
     }
 }

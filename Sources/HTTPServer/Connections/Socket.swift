@@ -303,9 +303,3 @@ package func raiseDescriptorLimit(to wanted: Int) -> Int {
 func sendWithoutSignal(_ bytes: UnsafeRawBufferPointer, on socket: Int32) -> Int {
     send(socket, bytes.baseAddress, bytes.count, Int32(MSG_NOSIGNAL))
 }
-
-/// The Unix user of a client on this machine; nil if that is not certain.
-func userOfPeer(_ socket: Int32) -> UInt32? {
-    var user: UInt32 = 0
-    return aviary_peer_user(socket, &user) ? user : nil
-}

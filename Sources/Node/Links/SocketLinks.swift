@@ -38,6 +38,7 @@ final class SocketLinks: PeerLinks {
             eventLoop: eventLoop, logger: logger,
             outboundLimit: node.memory.learnerQueueBytes(extraBytes: node.replica.extraBytes),
             tls: settings.election?.tls)
+        listener.checksUsers = settings.election?.checksUsers ?? false
         idlePort = IdleQuorumPort(settings, on: eventLoop, logger: logger)
         election = settings.election.map {
             ElectionTransport($0, eventLoop: eventLoop, logger: logger)
@@ -113,6 +114,7 @@ final class SocketLinks: PeerLinks {
         }
         let connection = LeaderConnection(eventLoop: eventLoop, logger: logger)
         leaderConnection = connection
+        connection.checksUser = listener.checksUsers
         connection.onConnected = { [unowned core] in core.step(.connectedToLeader) }
         connection.onPacket = { [unowned core] in core.receiveFromLeader($0) }
         connection.onPart = { [unowned core] in core.step(.leaderHeard) }

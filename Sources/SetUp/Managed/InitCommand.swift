@@ -4,11 +4,14 @@ import Commands
 import Foundation
 import Gateway
 import Jute
+import Node
+import NodeCore
 import Settings
 import Storage
 import TLS
 import Text
 import Zab
+import ZnodeTree
 
 /// Founds a managed ensemble.
 package struct InitCommand: AsyncParsableCommand {
@@ -80,6 +83,7 @@ package struct InitCommand: AsyncParsableCommand {
             )
             if data != nil {
                 printAndFlush("It keeps its data. Its clients now need HTTPS and a token.")
+                for line in try keptAccess(present, plan.configuration) { printAndFlush(line) }
             }
             try await present.home.start(plan.configuration)
             printAndFlush(
@@ -92,6 +96,23 @@ package struct InitCommand: AsyncParsableCommand {
                 Add a user:     \(present.home.commandLine("access add NAME admin --login"))
                 """)
         }
+    }
+
+    /// Who still has access. Whoever could use the single node could also make a token there.
+    private func keptAccess(_ present: ExistingNode, _ configuration: Configuration) throws
+        -> [String]
+    {
+        let tree = try present.data()?.readableTree(skippingDamage: true)
+        let list = tree.flatMap { AccessList(in: $0) } ?? AccessList()
+        let file = try configuration.http.tokensFile.flatMap(PosixDisk().content)
+        let names =
+            list.clients.names(at: Node.wallClock, beside: TokensFileEntries(parsing: file ?? []))
+            + list.issuers.rules.map(\.name)
+        let revoke = present.home.commandLine("access revoke NAME")
+        let tokens =
+            "These names keep their access: \(names.joined(separator: ", ")). If you do not know one, run `\(revoke)`."
+        return (names.isEmpty ? [] : [tokens])
+            + list.publicSubtrees.paths.map { "Anybody can still read \($0)." }
     }
 
     /// The same command again changes nothing, so a provisioning tool can repeat it.

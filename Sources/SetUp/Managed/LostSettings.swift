@@ -6,7 +6,7 @@ import TLS
 import Zab
 
 /// Recognizes a managed member whose configuration no longer says so, as after `apt purge` and a new
-/// installation. The defaults would open its data to every local program.
+/// installation. It would serve its data without TLS, and its clients and members could not reach it.
 struct LostSettings {
     private let configuration: Configuration
     private let files: MemberFiles
@@ -21,17 +21,15 @@ struct LostSettings {
     /// Why the node must not start, and what to do; nil if it may.
     var obstacle: String? {
         do {
-            guard try isFormerMember(), try wouldBeOpen || wouldLackTLS() else { return nil }
+            guard try isFormerMember(), try configuration.isPrivate || wouldLackTLS() else {
+                return nil
+            }
             if let removal = try files.removalReason() { return removal.description }
             return advice(adding: try missingValues())
         } catch {
-            // A file that cannot be read must not open the data.
-            return wouldBeOpen ? advice(adding: [:]) + ". Also: \(error)" : nil
+            return configuration.isPrivate ? advice(adding: [:]) + ". Also: \(error)" : nil
         }
     }
-
-    /// Whether anonymous clients would get a role that nobody has chosen.
-    private var wouldBeOpen: Bool { configuration.isPrivate && configuration.http.anonymous == nil }
 
     /// Whether the node would be refused for its plain connections to other machines.
     private func wouldLackTLS() throws -> Bool {
@@ -107,5 +105,7 @@ struct LostSettings {
 extension Configuration {
     /// Why `aviary serve` waits for an operator. The commands that set a node up ask only for
     /// `lackOfData`, because they write the lost settings themselves.
-    package var reasonToStandBy: String? { lackOfData ?? LostSettings(self).obstacle ?? backupsWithoutData }
+    package var reasonToStandBy: String? {
+        lackOfData ?? LostSettings(self).obstacle ?? backupsWithoutData
+    }
 }

@@ -29,8 +29,9 @@ struct MemberPorts: Sendable {
             node: node, options: options, snapshots: data.snapshots, members: members,
             disk: PosixDisk(), logger: logger)
         gateway.requestLog.setSlow(configuration.output.slowRequest)
-        server = HTTPServer(
-            HTTPServerConfiguration(configuration.http, data.security), handler: gateway)
+        var settings = HTTPServerConfiguration(configuration.http, data.security)
+        settings.findsPeerUsers = options.access.trustsLocalClients
+        server = HTTPServer(settings, handler: gateway)
         gateway.attach(server)
         let connections = server.statistics.connectionLimit
         if connections < configuration.http.maximumConnections {

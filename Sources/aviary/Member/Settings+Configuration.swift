@@ -106,6 +106,7 @@ extension LinkSettings {
         }
         election?.advertisedAddress = me.map { PeerAddress($0.electionAddress) }
         election?.tls = tls
+        election?.checksUsers = !configuration.quorumTLS.isInsecure
         election?.trustsHello = configuration.ensemble.allowsChanges
         election?.connectTimeout = configuration.timing.electionConnectTimeout
         election?.helloTimeout = configuration.timing.syncTimeout
@@ -194,10 +195,8 @@ extension GatewayOptions {
         unreadEventBytes = MemoryPlan.httpBudgets(of: http.memoryBytes).events
         renderingBytes = MemoryPlan.httpBudgets(of: http.memoryBytes).renderings
         hosts += http.web.hosts
-        let isPrivate = configuration.isPrivate
-        access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
-        access.trustsLocalClients =
-            isPrivate && http.anonymous == nil && http.token == nil && http.clientAuthorities == nil
+        access.anonymous = http.anonymous ?? Role.none
+        access.trustsLocalClients = configuration.isPrivate
         hosts += [http.address.host, machineName()] + configuration.members.servers.map(\.host)
         if !http.address.isLoopback { hosts += ownAddresses() }
         sessionTimeout =
