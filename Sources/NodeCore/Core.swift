@@ -50,6 +50,7 @@ package final class Core {
     let writeQueue: WriteQueue
     var statusBuilder = StatusBuilder()
     var operatorLog: OperatorLog
+    var knownServers: KnownServers
     /// See `OpenedNode.hasOutdatedMembers`.
     var hasOutdatedMembers: Bool
     /// As on the disk; see `PeerState.hasZooKeeperHistory`.
@@ -95,6 +96,7 @@ package final class Core {
         space = SpaceManager(settings, storage, lanes: lanes, logger: logger)
         writeQueue = WriteQueue(history)
         operatorLog = OperatorLog(logger, initializePath: opened.directory.markers.initialize.path)
+        knownServers = KnownServers(configured: settings.membership.servers, hasTLS: links.hasTLS)
         replicaTimer = ReplicaTimer(settings.timing)
         replica = Replica(
             peer: opened.peer, served: served, options: settings.replica,
@@ -116,6 +118,7 @@ package final class Core {
     /// Called at the start, and whenever the members have changed. Nil stands for static members.
     func membersChanged(_ servers: [Server]?) {
         if let servers { links.setMembers(servers) }
+        updateKnownServers()
         let quorum = replica?.peer.state.memberships?.committed.quorum ?? settings.ensemble.quorum
         space.setQuorum(quorum)
         writeQueue.voters = quorum.voters.count

@@ -1,6 +1,7 @@
 package import Jute
 package import Logging
 package import NIOCore
+internal import TLS
 
 /// The number of a connection of one listener. Numbers increase and are never reused.
 package typealias ConnectionID = Int
@@ -130,6 +131,18 @@ package final class QuorumListener {
         connections[id]?.whenReady(action)
     }
 
+    /// Why a learner's certificate is not for one of these hosts. Nil if it is, if the learner has
+    /// connected without TLS, or if names are not checked.
+    package func certificateProblem(of id: ConnectionID, for hosts: [String]) -> String? {
+        guard tls?.hosts != nil, let stream = connections[id]?.channel.tlsStream else { return nil }
+        do {
+            try stream.checkPeer(isOneOf: hosts)
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
     /// Sends the collected packets, with one write for each connection.
     package func flush() {
         eventLoop.assertInEventLoop()
@@ -155,7 +168,8 @@ package final class QuorumListener {
         lastID += 1
         let id = lastID
         let connection = try QuorumConnection(
-            channel: channel, id: id, from: .learner, outboundLimit: outboundLimit, checksUser: checksUsers, owner: self)
+            channel: channel, id: id, from: .learner, outboundLimit: outboundLimit,
+            checksUser: checksUsers, owner: self)
         connections[id] = connection
         // The address is known only after the channel has been registered.
         eventLoop.assumeIsolated().execute { [self] in

@@ -36,6 +36,11 @@ package final class TLSStream {
     private var output: [UInt8] = []
     private var plain = [UInt8](repeating: 0, count: 16 << 10)
 
+    /// Checks that the other side's certificate is a server's, for one of these hosts.
+    package func checkPeer(isOneOf hosts: [String]) throws(TLSError) {
+        _ = try PeerCheck.server(hosts: hosts).verify(session.session)
+    }
+
     package init(_ side: Side, _ profile: TLSProfile) throws(TLSError) {
         var created: gnutls_session_t?
         let role: Int32 = side == .server ? GNUTLS_SERVER : GNUTLS_CLIENT

@@ -157,6 +157,12 @@ final class SocketLinks: PeerLinks {
 
     // MARK: To learners
 
+    var hasTLS: Bool { settings.election?.tls != nil }
+
+    func certificateProblem(of learner: LearnerConnection, for hosts: [String]) -> String? {
+        listener.certificateProblem(of: learner, for: hosts)
+    }
+
     func listen() {
         guard let address = settings.quorumListenAddress else { return }
         idlePort.isFree = false

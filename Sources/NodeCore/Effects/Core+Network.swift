@@ -18,7 +18,9 @@ extension Core {
 
     /// The caller calls `beginBatch` after the last packet that it has.
     package func receive(_ packet: QuorumPacket, from learner: LearnerConnection) {
-        if packet.kind == .followerInfo || packet.kind == .observerInfo, !admits(learner: packet) {
+        if packet.kind == .followerInfo || packet.kind == .observerInfo,
+            !admits(learner, after: packet)
+        {
             links.close(learner)
             return learnerDidClose(learner)
         }

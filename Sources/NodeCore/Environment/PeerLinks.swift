@@ -24,6 +24,10 @@ package protocol PeerLinks: AnyObject {
 
     // MARK: To learners
 
+    /// Whether learners have certificates.
+    var hasTLS: Bool { get }
+    /// Why a learner's certificate is not for one of these hosts; nil if it is, or if it needs none.
+    func certificateProblem(of learner: LearnerConnection, for hosts: [String]) -> String?
     func listen()
     func stopListening()
     func send(_ packet: QuorumPacket, to learner: LearnerConnection)

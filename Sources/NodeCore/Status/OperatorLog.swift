@@ -1,6 +1,7 @@
 import Jute
 import Logging
 import Replica
+import Text
 import Zab
 import ZnodeTree
 
@@ -13,6 +14,7 @@ struct OperatorLog {
     private var zooKeeperMembers = Throttle()
     private var counters: Throttle = Throttle()
     private var earlierDisks: Throttle = Throttle()
+    private var refusedLearners: Throttle = Throttle()
     private var mixedQueues = Throttle()
 
     init(_ logger: Logger, initializePath: String) {
@@ -23,6 +25,12 @@ struct OperatorLog {
     mutating func reportZooKeeperMember(_ server: PeerID, now: Milliseconds) {
         guard zooKeeperMembers.isDue(after: 60_000, now: now) else { return }
         logger.error("server \(server) is refused: replicated access needs Aviary on every member")
+    }
+
+    mutating func reportRefusedLearner(_ server: PeerID, because reason: String, now: Milliseconds)
+    {
+        guard refusedLearners.isDue(after: 10_000, now: now) else { return }
+        logger.warning("server \(server) is refused: \(reason.printable)")
     }
 
     /// `address` is that of an outsider.

@@ -23,6 +23,8 @@ struct StatusBuilder {
     private var silentLeaders: [PeerID: Milliseconds] = [:]
     var leaderFailures: LeaderFailures = LeaderFailures()
 
+    var learnerConnections: [LearnerConnection] { heardFromLearners.keys }
+
     func isDue(_ now: Milliseconds) -> Bool { now >= nextPublication }
 
     /// Whether the last status says that this node is the only voter, and that is no longer true.

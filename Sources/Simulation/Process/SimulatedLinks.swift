@@ -90,6 +90,10 @@ final class SimulatedLinks: PeerLinks {
 
     // MARK: To learners
 
+    var hasTLS: Bool { false }
+
+    func certificateProblem(of learner: LearnerConnection, for hosts: [String]) -> String? { nil }
+
     func listen() { isListening = true }
 
     func stopListening() { isListening = false }

@@ -46,6 +46,9 @@ package struct MembershipState: Equatable, Sendable {
     /// Whether a transaction has changed the members, or is about to.
     package var hasChanged: Bool { !([committed] + pending).allSatisfy(\.version.beginsEpoch) }
 
+    /// The committed members, and those of each pending change.
+    package var presentServers: [Server] { ([committed] + pending).flatMap(\.servers) }
+
     /// All servers that this server may have to talk to. A committed address is preferred.
     package var servers: [Server] {
         var servers: [PeerID: Server] = [:]
