@@ -1,3 +1,4 @@
+import Access
 import ClientProtocol
 import Jute
 import Logging
@@ -20,6 +21,11 @@ final class ClientLoop: ReplicaThreadService {
     let thread: ReplicaThread
     let closing = ClosingSockets()
     private let port: ClientPort
+    private let authority: ClientPort.Authority
+    /// The version of `authority` with which all connections agree.
+    private var reviewedVersion: Int = -1
+    /// The connections whose rights come from `authority`, with their certificates.
+    private var judged: [Int: Certificate?] = [:]
     private var listeners: [ListeningSocket] = []
     private var sockets: [Int: ClientSocket] = [:]
     private var ticker: RepeatedTask?
@@ -35,7 +41,8 @@ final class ClientLoop: ReplicaThreadService {
 
     private static let slice = TimeAmount.milliseconds(5)
 
-    init(_ port: ClientPort, on thread: ReplicaThread) {
+    init(_ port: ClientPort, on thread: ReplicaThread, under authority: ClientPort.Authority) {
+        self.authority = authority
         self.port = port
         self.thread = thread
         service = ClientService(
@@ -101,11 +108,41 @@ final class ClientLoop: ReplicaThreadService {
         // ACLs from ZooKeeper have Java's spelling, and those from HTTP clients have the other one.
         let spellings = Set([certificate?.subjectInJava, certificate?.subject].compactMap(\.self))
         let subjects = spellings.filter { !$0.isEmpty }.sorted()
-        guard let connection = service.accept(from: address, subjects: subjects, now: thread.now)
+        // For a client without a certificate, the operator may have opened the port.
+        let isJudged = certificate != nil || !port.settings.isInsecure
+        guard
+            let connection = service.accept(
+                from: address, subjects: subjects, rights: isJudged ? rights(of: certificate) : nil,
+                now: thread.now)
         else {
             return channel.close(promise: nil)
         }
+        if isJudged { judged[connection.number] = .some(certificate) }
         sockets[connection.number] = try ClientSocket(channel, connection, loop: self)
+    }
+
+    private func rights(of certificate: Certificate?) -> ClientRights? {
+        authority.grants(certificate).map { grants in
+            func subtrees(with role: Role) -> [ZnodePath] {
+                grants.filter { $0.role >= role }.map { $0.subtree ?? .root }
+            }
+            return ClientRights(
+                readable: subtrees(with: .read), writable: subtrees(with: .write),
+                isAdministrator: subtrees(with: .admin).contains(.root))
+        }
+    }
+
+    /// Closes the connections whose rights have changed, as after a revocation.
+    private func reviewRights() {
+        guard !judged.isEmpty, case let version = authority.version(),
+            exchange(&reviewedVersion, with: version) != version
+        else { return }
+        for connection in service.allConnections {
+            guard let certificate = judged[connection.number],
+                rights(of: certificate) != connection.rights
+            else { continue }
+            service.close(connection, because: .changedRights)
+        }
     }
 
     func isOnSecurePort(_ connection: ClientConnection) -> Bool {
@@ -135,6 +172,7 @@ final class ClientLoop: ReplicaThreadService {
     func statusChanged() { service.updateMode(now: thread.now) }
 
     func submitRequests() {
+        reviewRights()
         guard !sockets.isEmpty, pause == nil, service.hasWork || service.hasStalledWrites else {
             return
         }
@@ -157,7 +195,10 @@ final class ClientLoop: ReplicaThreadService {
         if sockets.isEmpty { return }
         service.flush(now: thread.now) { connection, bytes in
             let socket = sockets[connection.number]
-            if connection.isClosed { sockets[connection.number] = nil }
+            if connection.isClosed {
+                sockets[connection.number] = nil
+                judged.removeValue(forKey: connection.number)
+            }
             return socket?.send(bytes) ?? 0
         }
         // The event loop looks at its sockets only when no task is due. So the next slice must not

@@ -1,3 +1,4 @@
+package import Access
 package import ClientProtocol
 package import Jute
 package import Logging
@@ -17,6 +18,8 @@ package final class ClientPort: Sendable {
         package var tls: TLSProfile?
         /// Whether the plain port also accepts TLS.
         package var unifiesPorts = false
+        /// Whether clients without TLS are limited only by ACLs (`clients.insecure`).
+        package var isInsecure: Bool = false
         /// The four-letter words that are answered; `*` for all.
         package var words: Set<String> = []
         /// Aviary's version.
@@ -26,6 +29,22 @@ package final class ClientPort: Sendable {
         package var isMemoryFragmented: @Sendable () -> Bool = { false }
 
         package init() {}
+    }
+
+    /// The rights of clients, by the same rule as over HTTP.
+    package struct Authority: Sendable {
+        /// Changes whenever `grants` may have.
+        let version: @Sendable () -> Int
+        /// Nil if only ACLs apply.
+        let grants: @Sendable (Certificate?) -> [Principal.Grant]?
+
+        package init(
+            version: @escaping @Sendable () -> Int,
+            grants: @escaping @Sendable (Certificate?) -> [Principal.Grant]?
+        ) {
+            self.version = version
+            self.grants = grants
+        }
     }
 
     let settings: Settings
@@ -54,9 +73,9 @@ package final class ClientPort: Sendable {
     /// Opens the ports. Must be called before the node starts.
     ///
     /// - Throws: `BindError` if a port is not available.
-    package func start(on node: Node) async throws {
+    package func start(on node: Node, under authority: Authority) async throws {
         try await node.onReplicaThread { thread in
-            let loop = ClientLoop(self, on: thread)
+            let loop = ClientLoop(self, on: thread, under: authority)
             thread.add(loop)
             return loop.start()
         }.get()

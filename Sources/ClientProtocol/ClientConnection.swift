@@ -49,6 +49,8 @@ package final class ClientConnection {
     package internal(set) var session = SessionID.none
     package internal(set) var timeoutMs: Int32 = 0
     package internal(set) var identities: [Identity]
+    /// Nil if only ACLs apply. A connection is closed if its rights change.
+    package let rights: ClientRights?
     package internal(set) var watches: [ZnodePath: WatchModes] = [:]
     package internal(set) var statistics = PacketStatistics()
     /// The last request that has got its reply.
@@ -111,7 +113,11 @@ package final class ClientConnection {
     /// A connection reads no more requests if it has this many bytes of requests, or of replies.
     static let windowBytes = 256 << 10
 
-    init(number: Int, address: HostPort, identities: [Identity], now: Milliseconds) {
+    init(
+        number: Int, address: HostPort, identities: [Identity], rights: ClientRights? = nil,
+        now: Milliseconds
+    ) {
+        self.rights = rights
         self.number = number
         self.address = address
         self.identities = identities

@@ -121,7 +121,8 @@ extension ClientService {
             return true
         }
         let refusal = refusal(
-            of: operation, requestBytes: request.sizeBytes, as: connection.identities)
+            of: operation, requestBytes: request.sizeBytes, as: connection.identities,
+            with: connection.rights)
         if let refusal { return begin(refusal, request: request, on: connection, now: now) }
         // A follower sends the identities with each write.
         let bytes =

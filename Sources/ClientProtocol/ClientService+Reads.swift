@@ -16,19 +16,20 @@ extension ClientService {
     ) -> Zxid {
         let (tree, zxid) = (replica.served.view(), lastZxid)
         if case .setWatches(let earlier) = request {
-            restoreWatches(earlier, in: tree, on: connection)
+            restoreWatches(connection.rights?.allowed(earlier) ?? earlier, in: tree, on: connection)
         }
         var output = exchange(&connection.output, with: JuteWriter(reserving: 0))
         defer { connection.output = output }
         output.writeReply(request.isPing ? JuteWriter.pingXid : xid, zxid: zxid) {
             body throws(ErrorCode) in
+            guard connection.rights?.allows(request) != false else { throw .noAuth }
             switch request {
             case .ping, .setWatches:
                 break
             case .read(let read):
                 try answer(read, in: tree, as: identities, on: connection, to: &body)
             case .multiRead(let reads):
-                try answer(reads, in: tree, as: identities, to: &body)
+                try answer(reads, in: tree, as: identities, with: connection.rights, to: &body)
             case .countDescendants(let path):
                 guard let znode = tree.find(path) else { throw .noNode }
                 try Self.requireReadPermission(of: path, tree.acl(of: znode), identities)
@@ -116,11 +117,16 @@ extension ClientService {
     }
 
     private func answer(
-        _ reads: [Read], in tree: DataTree, as identities: [Identity], to body: inout JuteWriter
+        _ reads: [Read], in tree: DataTree, as identities: [Identity], with rights: ClientRights?,
+        to body: inout JuteWriter
     ) throws(ErrorCode) {
         var access = CachedAccessCheck(for: identities)
         let limit = body.bytes.count + max(Self.maxMultiReadBytes, 2 * options.maxPacketBytes)
         for read in reads {
+            guard rights?.mayRead(read.path) != false else {
+                body.write(failedResult: .noAuth)
+                continue
+            }
             guard let znode = tree.find(read.path) else {
                 body.write(failedResult: .noNode)
                 continue

@@ -7,7 +7,8 @@ import ZnodeTree
 extension ClientService {
     /// The reply to such a write; nil for other writes.
     func refusal(
-        of operation: Operation, requestBytes: Int, as identities: [Identity]
+        of operation: Operation, requestBytes: Int, as identities: [Identity],
+        with rights: ClientRights?
     ) -> LocalRequest? {
         if mode == .readOnly { return .refused(.notReadOnly) }
         if replica.refusesGrowth, operation.grows { return .refused(.noSpace) }
@@ -23,6 +24,7 @@ extension ClientService {
         let checksACLs = !replica.status.isLedByAviary
         var txnBytes = requestBytes
         func check(_ part: Operation) throws(ErrorCode) {
+            guard rights?.allows(part) != false else { throw .noAuth }
             try Self.checkPathAndData(of: part)
             guard checksACLs, let acl = part.acl else { return }
             txnBytes += try AccessPolicy.resolve(acl, for: identities).sizeBytes - acl.sizeBytes

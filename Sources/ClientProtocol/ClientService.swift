@@ -36,6 +36,9 @@ package final class ClientService {
         case silentLeader =
             "this node was without a leader, or far behind it, for half the timeout of the session"
         case authentication = "its authentication has failed"
+        case noRights =
+            "it has no rights. It needs a certificate that `aviary access list` shows, or clients.insecure=true"
+        case changedRights = "its rights have changed"
     }
 
     let replica: Replica
@@ -106,10 +109,12 @@ package final class ClientService {
     /// - Parameters:
     ///   - address: The client's IP address and port.
     ///   - subjects: Each spelling of the subject of the client's certificate, if it was checked.
+    ///   - rights: Nil if only ACLs apply.
     ///   - now: The time.
     /// - Returns: Nil if there are too many connections. The socket must then be closed.
     package func accept(
-        from address: HostPort, subjects: [String] = [], now: Milliseconds
+        from address: HostPort, subjects: [String] = [], rights: ClientRights? = nil,
+        now: Milliseconds
     ) -> ClientConnection? {
         let fromHost = countByHost[address.host, default: 0]
         let isFull = connections.count >= options.maxConnections
@@ -122,7 +127,7 @@ package final class ClientService {
             + subjects.map { Identity(scheme: "x509", id: $0) }
         lastNumber += 1
         let connection = ClientConnection(
-            number: lastNumber, address: address, identities: identities, now: now)
+            number: lastNumber, address: address, identities: identities, rights: rights, now: now)
         connections[lastNumber] = connection
         countByHost[address.host] = fromHost + 1
         return connection
@@ -185,7 +190,12 @@ package final class ClientService {
         connection.isReady = false
         guard !connection.isClosed, resendLostWrites(connection, now) else { return }
         do throws(JuteError) {
-            if case .greeting = connection.stage { try readHandshake(connection, now) }
+            if case .greeting = connection.stage {
+                if connection.rights?.isEmpty == true {
+                    return close(connection, because: .noRights)
+                }
+                try readHandshake(connection, now)
+            }
             try serveRequests(of: connection, now)
         } catch {
             return close(connection, because: .malformed)
@@ -289,6 +299,7 @@ package final class ClientService {
         connection.stage = .closed
         connection.discardsOutput =
             trouble == .memory || trouble == .replies || trouble == .silentLeader
+            || trouble == .changedRights
             || connection.unsentBytes > ClientConnection.windowBytes
             || closedOutputBytes > options.memoryBytes / 8
         if connection.discardsOutput { connection.output = JuteWriter(reserving: 0) }

@@ -37,6 +37,9 @@ package struct GatewayOptions: Sendable {
     package var maximumImportBytes: Int = Self.usualImportBytes
     package static let usualImportBytes: Int = 4 << 30
 
+    /// Why ZooKeeper's clients would lose their access if access were replicated; nil if they would not.
+    package var plainPortProblem: String?
+
     /// `tickTime`, `clientPort` and the folder of the log. They are only shown, by `/commands/conf`.
     package var clientPort: Int?
     package var tick = Duration.seconds(2)

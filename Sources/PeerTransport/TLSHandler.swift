@@ -25,7 +25,7 @@ extension Channel {
         (try? pipeline.syncOperations.handler(type: TLSHandler.self))?.stream
     }
 
-    var isEncrypted: Bool { tlsStream != nil }
+    package var isEncrypted: Bool { tlsStream != nil }
 }
 
 /// Encrypts a connection. It is the first handler of the pipeline. The other handlers are added

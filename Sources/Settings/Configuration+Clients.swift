@@ -15,7 +15,7 @@ extension Configuration {
         /// Whether `port` also accepts TLS (`client.portUnification`).
         package var unifiesPorts = false
         /// Whether other machines are allowed to connect without TLS (`clients.insecure`).
-        var isInsecure = false
+        package var isInsecure = false
         package var keyStore = Store()
         package var trustStore = Store()
         package var clientAuth = ClientAuth.need
@@ -41,6 +41,17 @@ extension Configuration {
 
         package var extraBytes: Int { max(0, options.maxPacketBytes - juteBufferBytes.lowerBound) }
         package var isServed: Bool { port != nil || securePort != nil }
+        /// Why the plain port cannot stay as it is if access is replicated; nil if it can.
+        package var plainPortProblem: String? {
+            port == nil || isInsecure ? nil : adviceOnPlainPort
+        }
+        /// It names the present address, because `clients.insecure` alone would change that.
+        var adviceOnPlainPort: String {
+            """
+            would let in clients without tokens and rights. Use secureClientPort instead. To keep the port as it is, set \
+            clients.insecure=true and clientPortAddress=\(host ?? "0.0.0.0")
+            """
+        }
         package var usesTLS: Bool { securePort != nil || (port != nil && unifiesPorts) }
     }
 }
@@ -170,7 +181,13 @@ extension ConfigurationDraft {
         guard configuration.clients.isServed else { return }
         collectProblem { draft throws(ConfigurationError) in try draft.finishAuthentication() }
         collectProblem { draft throws(ConfigurationError) in try draft.checkClientTLS() }
+        let hasAddress = configuration.clients.host != nil
         restrictPlainPortToLoopback()
+        let clients = configuration.clients
+        if configuration.ensemble.isManaged, clients.port != nil, !clients.isInsecure || !hasAddress
+        {
+            problems.append(error("clientPort", clients.adviceOnPlainPort))
+        }
         if configuration.clients.memoryBytes < 4 * configuration.clients.options.maxPacketBytes {
             warnings.append("clients.memory.max: should be at least four times jute.maxbuffer")
         }
@@ -182,9 +199,9 @@ extension ConfigurationDraft {
         let clients = configuration.clients
         guard let port = clients.port else { return }
         if HostPort(host: clients.host ?? "0.0.0.0", port: port).isLoopback {
-            guard configuration.http.tokensFile != nil || configuration.http.anonymous != nil else {
-                return
-            }
+            guard configuration.http.tokensFile != nil || configuration.http.anonymous != nil,
+                !configuration.ensemble.isManaged
+            else { return }
             warnings.append("clientPort: ZooKeeper's clients need no token; only ACLs limit them")
         } else if clients.isInsecure {
             warnings.append(
@@ -192,6 +209,7 @@ extension ConfigurationDraft {
                     + "protects, and values travel in clear text")
         } else {
             configuration.clients.host = "127.0.0.1"
+            if configuration.ensemble.isManaged { return }
             warnings.append(
                 "clientPort: listening only on 127.0.0.1:\(port); clients on other machines need "
                     + "secureClientPort, or clients.insecure=true")

@@ -2,10 +2,13 @@ import ArgumentParser
 import Foundation
 import Jute
 import Node
+import NodeCore
 import SetUp
 import Settings
+import Storage
 import Text
 import Zab
+import ZnodeTree
 
 /// Works on configuration files, without starting a node.
 struct ConfigCommand: ParsableCommand {
@@ -44,7 +47,7 @@ struct ConfigCommand: ParsableCommand {
             // A node only warns of these, because it can load other certificates while it runs.
             preflight.report(
                 adding: SecurityFiles.problemsAmongMembers(of: configuration)
-                    + [web.problem].compactMap(\.self))
+                    + [web.problem, closedPlainPort(of: configuration)].compactMap(\.self))
             let count = configuration.members.servers.count
             let place = count > 1 ? "node \(configuration.myID) of \(count)" : "a single node"
             let scheme = configuration.http.certificate == nil ? "http" : "https"
@@ -53,6 +56,23 @@ struct ConfigCommand: ParsableCommand {
                 \(file) is valid: \(place), at \(scheme)://\(configuration.http.address), with its \
                 data in \(configuration.dataDirectory)\(preflight.isEmpty ? " (none yet)" : "")
                 """.printable)
+        }
+
+        /// A node that was set up by hand starts with such a port, but refuses its clients. Only the data
+        /// tell whether access is replicated.
+        private func closedPlainPort(of configuration: Configuration) -> String? {
+            guard !configuration.ensemble.isManaged,
+                let problem = configuration.clients.plainPortProblem
+            else { return nil }
+            do throws(StorageError) {
+                let data = try DataDirectory(configuration.folders, on: PosixDisk(), readOnly: true)
+                let isReplicated =
+                    try data.readableTree(skippingDamage: true)?.hasAccessList == true
+                return isReplicated ? "\(file): clientPort: \(problem)" : nil
+            } catch {
+                // `Preflight` reports folders that cannot be used.
+                return nil
+            }
         }
 
         /// Root can read files that the package's service cannot.

@@ -66,6 +66,9 @@ struct AccessResource: Sendable {
                 .badRequest,
                 "This request has no body. POST adds a token, and ?dryRun=true previews.")
         }
+        if let problem = context.options.plainPortProblem, context.access.table.list == nil {
+            throw Problem(.badRequest, "Nothing was changed, because clientPort \(problem).")
+        }
         let (isDryRun, file) = (try call.query.flag("dryRun"), file)
         return .task { () throws(Problem) in
             try await requireAllMembers(call)

@@ -91,10 +91,9 @@ struct NodePlan {
             guard let port = shared[name] else { continue }
             warnings.append(
                 "the ensemble has used \(name)=\(port) for ZooKeeper's clients. To serve them here, add that line to \(home.file)"
+                    + (name == "clientPort"
+                        ? ", with clients.insecure=true and clientPortAddress" : "")
             )
-        }
-        if configuration.clients.isServed {
-            warnings.append("this node keeps its port for ZooKeeper's clients, which need no token")
         }
         if edit.dropped.contains("http.tls.certificate") {
             warnings.append(

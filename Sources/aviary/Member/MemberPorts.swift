@@ -5,6 +5,7 @@ import Logging
 import Node
 import Settings
 import Storage
+import TLS
 
 /// The ports of a member, and what answers at them. None listens before `open`.
 struct MemberPorts: Sendable {
@@ -48,7 +49,14 @@ struct MemberPorts: Sendable {
     /// Opens the ports for clients, and then those for the other servers.
     func open() async throws {
         try server.start()
-        try await clientPort?.start(on: node)
+        let authenticator = gateway.authenticator
+        let authority = ClientPort.Authority(version: { authenticator.version }) { certificate in
+            authenticator.grants(
+                of: certificate.map {
+                    ClientCertificate(subject: $0.subject, otherNames: $0.otherNames)
+                })
+        }
+        try await clientPort?.start(on: node, under: authority)
         try await node.start(with: members)
         gateway.start()
     }

@@ -149,6 +149,7 @@ extension ClientPort.Settings {
         secure = clients.securePort.map { HostPort(host: clients.secureHost, port: $0) }
         tls = security.clients
         unifiesPorts = clients.unifiesPorts
+        isInsecure = clients.isInsecure
         words = Set(clients.words + ["srvr"] + (clients.allowsReadOnly ? ["isro"] : []))
         version = Aviary.version
         let memory = ProcessMemory().plan
@@ -208,6 +209,7 @@ extension GatewayOptions {
         expectsBackups = configuration.expectsBackups
         tick = configuration.timing.tick
         clientPort = configuration.clients.port
+        plainPortProblem = configuration.clients.plainPortProblem
         logDirectory = configuration.dataLogDirectory
         version = Aviary.version
         libraryVersions = [
