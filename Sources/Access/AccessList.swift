@@ -70,6 +70,14 @@ package struct AccessList: Equatable, Sendable {
         try issuers.add(rule)
     }
 
+    /// Takes back all access that a later state of the same ensemble no longer gives.
+    package mutating func restrict(to later: AccessList) {
+        clients.restrict(to: later.clients)
+        issuers.restrict(to: later.issuers)
+        publicSubtrees.restrict(to: later.publicSubtrees)
+        settings = SharedSettings.narrowed(settings, by: [later.settings])
+    }
+
     /// Removes a rule, or the credentials of a name. A tokens file can give a name both.
     package mutating func revoke(_ name: String, beside file: TokensFileEntries) throws(Problem) {
         if issuers.removeRule(name) != nil, !clients.names(at: .min, beside: file).contains(name) {

@@ -146,6 +146,13 @@ package struct ClientRegistry: Equatable, Sendable {
         credentials.removeAll { $0.principal.name == name }
     }
 
+    /// Keeps only the credentials that a later state has too, as they are there.
+    mutating func restrict(to later: ClientRegistry) {
+        let proofs = Set(credentials.map(\.principal.proof))
+        credentials = later.credentials.filter { proofs.contains($0.principal.proof) }
+        takenOver.formUnion(later.takenOver)
+    }
+
     private func requireNoLine(for name: String, in file: TokensFileEntries) throws(Problem) {
         if name == "admin-token" {
             throw Problem(

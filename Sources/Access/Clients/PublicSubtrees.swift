@@ -48,6 +48,11 @@ package struct PublicSubtrees: Equatable, Sendable {
         starts = rest
     }
 
+    /// Keeps only the subtrees that are public in a later state too.
+    mutating func restrict(to later: PublicSubtrees) {
+        starts = starts.filter { later.publicationZxid(of: $0.key) != nil }
+    }
+
     func write(to json: inout JSONWriter) {
         json.objects("public", elements: paths) { json, path in
             json.member("path", path)

@@ -67,6 +67,12 @@ package struct IssuerRegistry: Equatable, Sendable {
         rules = (rules + [rule]).sorted { $0.name < $1.name }
     }
 
+    /// Keeps only the issuers and rules that a later state has too, with its keys.
+    mutating func restrict(to later: IssuerRegistry) {
+        issuers = later.issuers.filter { self[$0.name]?.terms.url == $0.terms.url }
+        rules = rules.filter { later.rules.contains($0) && self[$0.issuer] != nil }
+    }
+
     mutating func removeRule(_ name: String) -> ClaimRule? {
         rules.firstIndex { $0.name == name }.map { rules.remove(at: $0) }
     }

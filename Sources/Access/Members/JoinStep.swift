@@ -2,7 +2,7 @@ package import APITypes
 package import Jute
 package import Zab
 
-/// The next write by which a managed member finishes its own join, or its founding. It follows from the
+/// The next write by which a managed member finishes its own join, or its founding, or stores its changed settings. It follows from the
 /// replicated state alone, so a member goes on at the right step after any failure.
 ///
 /// - Source: docs/internals/trust.md, "Members".
@@ -12,7 +12,7 @@ package enum JoinStep: Equatable {
         let id: PeerID
         /// The fingerprint of its key.
         let key: String
-        /// The settings that later members get, if this one is the founder.
+        /// Its settings of those that new and restored members get.
         let settings: [String: String]
         let tokensFile: TokensFileEntries
 
@@ -40,7 +40,15 @@ package enum JoinStep: Equatable {
         guard let record = list.members.record(of: joiner.key) else {
             return try founderRegistration(by: joiner, list: list, now: now)
         }
-        guard record.stage == .joining else { return nil }
+        var updated = list
+        updated.update(
+            settings: joiner.settings, ofKey: joiner.key, among: Set(members.servers.map(\.id)))
+        guard record.stage == .joining else {
+            let isCurrent =
+                record.stage == .joined && members[record.id] != nil
+                && list.members.records.last { $0.id == record.id } == record
+            return isCurrent && updated != list ? .store(updated) : nil
+        }
         let finished = try list.members.membership(
             afterJoinOf: record, in: members, keepsReplaced: keepsReplaced)
         guard finished.lines == members.lines else {
@@ -49,9 +57,8 @@ package enum JoinStep: Equatable {
             return .changeMembers(to: finished, promoted: getsVote ? server : nil)
         }
         guard list.members.replacedMembers(by: record, among: members).isEmpty else { return nil }
-        var list = list
-        list.members.advanceStage(record.key, from: .joining, to: .joined)
-        return .store(list)
+        updated.members.advanceStage(record.key, from: .joining, to: .joined)
+        return .store(updated)
     }
 
     private static func founderRegistration(by joiner: Joiner, list: AccessList, now: Int64)
@@ -63,7 +70,7 @@ package enum JoinStep: Equatable {
         }
         var list = list
         list.members.addFounder(joiner.id, key: joiner.key)
-        list.settings = joiner.settings
+        list.update(settings: joiner.settings, ofKey: joiner.key, among: [joiner.id])
         do {
             // New members have no tokens file.
             _ = try list.clients.importTokensFile(joiner.tokensFile, now: now)

@@ -33,6 +33,8 @@ package struct MemberRegistry: Equatable, Sendable {
         package var stage: Stage
         var replaces: PeerID?
         package var wantsVote: Bool = true
+        /// The shared settings that a present member runs with; nil until it has told them.
+        package var settings: [String: String]?
     }
 
     /// What a new node sends.
@@ -77,6 +79,15 @@ package struct MemberRegistry: Equatable, Sendable {
 
     package mutating func addFounder(_ id: PeerID, key: String) {
         records.append(Record(id: id, key: key, stage: .joined))
+    }
+
+    /// Also drops the settings of former members, which would only fill the list.
+    mutating func set(settings: [String: String], ofKey key: String, among present: Set<PeerID>) {
+        let id = record(of: key)?.id
+        for (index, record) in records.enumerated()
+        where record.id == id || !present.contains(record.id) {
+            records[index].settings = record.key == key ? settings : nil
+        }
     }
 
     package mutating func advanceStage(_ key: String, from old: Record.Stage, to new: Record.Stage)
@@ -257,7 +268,8 @@ extension MemberRegistry {
             Record(
                 id: $0["id"]?.integer ?? -1, key: $0["key"]?.text ?? "",
                 stage: $0["stage"]?.text.flatMap(Record.Stage.init) ?? .joined,
-                replaces: $0["replaces"]?.integer, wantsVote: $0["wantsVote"] == .bool(true))
+                replaces: $0["replaces"]?.integer, wantsVote: $0["wantsVote"] == .bool(true),
+                settings: $0["settings"]?.strings)
         }
     }
 
@@ -275,6 +287,7 @@ extension MemberRegistry {
             json.member("stage", record.stage.rawValue)
             json.member("replaces", ifPresent: record.replaces)
             json.member("wantsVote", record.wantsVote)
+            if let settings = record.settings { json.member("settings", strings: settings) }
         }
     }
 }

@@ -54,8 +54,7 @@ struct InvitationsResource: Sendable {
         let (management, secret) = (try requireManaged(), newSecret())
         return .task { () throws(Problem) in
             let (id, zxid) = try await editor.change(call) { list, _ in
-                list.settings = management.settings
-                return list.members.invite(
+                list.members.invite(
                     secret, by: call.credentials.principal?.name, until: end,
                     now: context.node.wallClock, isClockTrusted: members.isClockTrusted)
             }

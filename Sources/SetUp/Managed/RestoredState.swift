@@ -15,7 +15,9 @@ import ZnodeTree
 struct RestoredState {
     let restoration: Restoration
     private let origin: String
-    private let access: AccessList?
+    private var access: AccessList?
+    /// Whether the node's own data tell which access was taken back after this state.
+    private var knowsRevocations: Bool = false
     let oldMembers: [Server]
     private var warnings: [String] = []
     private let isOwn: Bool
@@ -83,6 +85,10 @@ struct RestoredState {
             ([lineage.ensemble] + lineage.replaced).contains(name),
             own.lastApplied > tree.lastApplied
         else { return }
+        if let later = AccessList(in: own) {
+            access?.restrict(to: later)
+            knowsRevocations = true
+        }
         warnings.append(
             name != lineage.ensemble
                 ? "WARNING: this node's ensemble was restored before. The writes since that restore are lost."
@@ -153,11 +159,19 @@ struct RestoredState {
         let published = (access?.publicSubtrees.paths ?? []).map {
             "\nPublic:    anybody can read \($0)"
         }.joined()
+        let anonymous = configuration.http.anonymous ?? Role.none
+        let open =
+            anonymous > .none
+            ? "\nAnonymous: anybody can \(anonymous) without a token (http.anonymous)" : ""
+        let revoked =
+            knowsRevocations
+            ? "What this node's newer data no longer have stays revoked."
+            : "Revoke again any of them that you revoked after this state."
         return [
             "Source:    \(origin)",
             "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",
             "Written:   \(LastWrite(in: tree).timeText). Later writes are lost.",
-            "This node: the only member, at \(configuration.memberURL), with TLS and tokens.\(published)",
+            "This node: the only member, at \(configuration.memberURL), with TLS and tokens.\(open)\(published)",
             "Others:    " + others,
             "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
             "History:   " + (isOwn ? "is kept." : "begins anew."),
@@ -166,7 +180,7 @@ struct RestoredState {
             "Access:    "
                 + (names.isEmpty
                     ? "no tokens."
-                    : "\(names.joined(separator: ", ")). Revoke again any of them that you revoked after this state."),
+                    : "\(names.joined(separator: ", ")). \(revoked)"),
         ] + (access?.issuers.summary ?? []) + restoration.doubts + warnings
     }
 }

@@ -11,6 +11,7 @@ struct Member {
     let data: MemberData
     private let ports: MemberPorts
     private let watch: MemberBackgroundTasks
+    private let maintenance: MembershipMaintenance?
     private let backups: Task<Void, Never>?
     private let logger: Logger
 
@@ -52,7 +53,9 @@ struct Member {
         let backups = watch.start(maintenance, ports.gateway, onRestart: onRestart)
         let name = data.security.https == nil ? "HTTP" : "HTTPS"
         logger.info("serving \(name) on \(configuration.http.address.host):\(ports.server.port)")
-        return Member(data: data, ports: ports, watch: watch, backups: backups, logger: logger)
+        return Member(
+            data: data, ports: ports, watch: watch, maintenance: maintenance, backups: backups,
+            logger: logger)
     }
 
     /// Reads the certificates and the tokens again.
@@ -63,6 +66,7 @@ struct Member {
         OutputLogHandler.configure(configuration.output)
         ports.gateway.requestLog.setSlow(configuration.output.slowRequest)
         ports.gateway.reload(configuration.gateway)
+        maintenance?.replace(settings: configuration.ensembleSettings)
     }
 
     /// Answers all waiting requests, hands over the leadership, and closes the server and the node.

@@ -168,9 +168,11 @@ final class MemberRunner {
             configuration.output = new.output
             configuration.gateway.origins = new.gateway.origins
             configuration.gateway.access.requestsPerSecond = new.gateway.access.requestsPerSecond
+            for key in ["http.cors.origins", "http.rate.max"] {
+                configuration.texts[key] = new.texts[key]
+            }
             let changed = Set(new.texts.keys).union(configuration.texts.keys).filter {
-                !$0.hasPrefix("log.") && !["http.cors.origins", "http.rate.max"].contains($0)
-                    && new.texts[$0] != configuration.texts[$0]
+                !$0.hasPrefix("log.") && new.texts[$0] != configuration.texts[$0]
             }
             if changed.isEmpty { return }
             logger.warning(

@@ -15,7 +15,7 @@ import Zab
 import ZnodeTree
 
 /// What a managed member does by itself: it refuses the keys of removed members, enters its own key
-/// after it has founded an ensemble, and finishes its join. A failed step is tried again at the next call.
+/// after it has founded an ensemble, finishes its join, and stores its settings. A failed step is tried again at the next call.
 final class MembershipMaintenance: Sendable {
     private let node: Node
     private let gateway: Gateway
@@ -26,6 +26,7 @@ final class MembershipMaintenance: Sendable {
     /// The versions of the list and of the members from which the refused keys were computed.
     private let reviewed = Mutex<(Int, Zxid)>((-1, .zero))
     private let handover: Mutex<HistoryHandover> = Mutex(HistoryHandover())
+    private let settings: Mutex<[String: String]>
 
     /// Runs before the node opens its ports, so a removed member is refused from the first moment.
     init(
@@ -37,14 +38,17 @@ final class MembershipMaintenance: Sendable {
         self.management = management
         self.logger = logger
         self.others = others
+        settings = Mutex(management.settings)
         refuseRemovedKeys()
     }
 
+    /// Called when SIGHUP has changed settings.
+    func replace(settings new: [String: String]) { settings.withLock { $0 = new } }
+
     func perform() async {
         refuseRemovedKeys()
-        guard gateway.accessList?.members.record(of: management.key)?.stage != .joined else {
-            return
-        }
+        let record = gateway.accessList?.members.record(of: management.key)
+        if record?.stage == .joined, record?.settings == settings.withLock({ $0 }) { return }
         // An outage of this node is no reason to give up the history of another member.
         guard node.status.isSynchronized else {
             return handover.withLock { $0 = HistoryHandover() }
@@ -53,7 +57,8 @@ final class MembershipMaintenance: Sendable {
             try await takeNextStep()
         } catch {
             guard failures.add(1, ordering: .relaxed).newValue % 60 == 10 else { return }
-            logger.warning("this node has not finished its join, and keeps trying: \(error.detail)")
+            let task = record?.stage == .joined ? "stored its settings" : "finished its join"
+            logger.warning("this node has not \(task), and keeps trying: \(error.detail)")
         }
     }
 
@@ -69,7 +74,7 @@ final class MembershipMaintenance: Sendable {
         let tree = node.served.view()
         let members = node.members(in: tree)
         let joiner = JoinStep.Joiner(
-            id: node.id, key: management.key, settings: management.settings,
+            id: node.id, key: management.key, settings: settings.withLock { $0 },
             tokensFile: gateway.authenticator.file)
         let list = AccessList(in: tree) ?? AccessList()
         let (replaced, verdict) = decideOnReplaced(in: list.members, among: members)
