@@ -45,6 +45,17 @@ static inline bool aviary_notify_ready(void) {
     return isSent;
 }
 
+/// Creates a file in memory that `exec` closes. Swift's Glibc module lacks `memfd_create`.
+static inline int aviary_memory_file(const char *name) {
+    return (int)syscall(SYS_memfd_create, name, 1 /* MFD_CLOEXEC */);
+}
+
+/// The arguments that `ps` shows, each with a zero after it. Swift has only copies of them.
+static inline char *aviary_arguments(void) {
+    extern char *program_invocation_name;
+    return program_invocation_name;
+}
+
 /// Creates a pipe whose ends are closed by `exec`. Swift's Glibc module lacks `pipe2`.
 static inline int aviary_pipe(int ends[2]) {
     return (int)syscall(SYS_pipe2, ends, O_CLOEXEC);

@@ -68,6 +68,7 @@ enum Program {
             exit(1)
         }
         ClientCommands.runWatchdogIfRequested()
+        SecretArguments.overwrite()
         // ArgumentParser would only say that there are unexpected arguments.
         let names = Aviary.configuration.subcommands.map { $0._commandName }
         if let name = CommandLine.arguments.dropFirst().first, !name.hasPrefix("-"),

@@ -13,7 +13,7 @@ package struct ConnectionOptions: ParsableArguments {
     @Flag(help: "Never begin at a random node (AVIARY_KEEP_ORDER=1).")
     var keepOrder: Bool = false
 
-    @Option(help: "A token, or @FILE (AVIARY_TOKEN). Other users can see arguments.")
+    @Option(help: "A token, or better @FILE (AVIARY_TOKEN).")
     var token: String?
 
     @Option(help: .init("A user for ACLs (AVIARY_USER).", valueName: "name:password"))
@@ -139,10 +139,25 @@ package struct ConnectionOptions: ParsableArguments {
             timeout: timeout?.value, warningDays: 30)
     }
 
-    /// The variables with which a child process reaches the same ensemble as the same user.
-    var childVariables: [String: String] {
-        // A command has ended at its start if `effectiveConnection` fails.
-        let used = (try? effectiveConnection()) ?? flags
+    /// What a child process gets of a login that the user has saved.
+    enum Lending {
+        case nothing
+        /// The token as `@FILE`.
+        case file
+        case token
+    }
+
+    /// The variables with which a child process reaches the same ensemble. What the user has put into
+    /// the environment stays.
+    func childVariables(lending: Lending = .file) throws(AviaryError) -> [String: String] {
+        var used = try effectiveConnection()
+        if lending == .nothing {
+            if used.token != Self.exported.token { used.token = token }
+            if used.user != Self.exported.user { used.user = user }
+        }
+        if lending != .token, let token = used.token, token != Self.exported.token {
+            used.token = try LentToken.reference(to: token)
+        }
         var variables = used.variables(over: Self.exported)
         // Node takes a private CA from no other place.
         if environment("NODE_EXTRA_CA_CERTS") == nil {

@@ -105,7 +105,7 @@ struct ContextCommand: AsyncParsableCommand {
         }
 
         func run(_ client: EnsembleClient) async throws(AviaryError) {
-            var variables = connection.childVariables
+            var variables = try connection.childVariables(lending: .token)
             // Node reads only one file, and a company's proxy often needs it already.
             if let earlier = environment("NODE_EXTRA_CA_CERTS"),
                 let own = try connection.effectiveConnection().cacert, own != earlier

@@ -27,7 +27,7 @@ extension Candidacy {
             if let period, try await !period.claim(client, fence: lock.fence) {
                 return skip(period)
             }
-            var variables = connection.childVariables
+            var variables = try connection.childVariables()
             variables["AVIARY_FENCE"] = lock.fence
             variables["AVIARY_LOCK_ZXID"] = lock.zxid
             return try await supervise(supervisor.start(options.command, variables), lock)

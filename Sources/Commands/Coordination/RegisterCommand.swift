@@ -52,7 +52,8 @@ struct RegisterCommand: ClientCommand {
             }
             // Without a command, only a signal ends this process.
             while supervision.command.isEmpty { _ = await pause(.seconds(3_600)) }
-            return try await supervisor.start(supervision.command, connection.childVariables).wait()
+            return try await supervisor.start(supervision.command, connection.childVariables())
+                .wait()
         }
     }
 

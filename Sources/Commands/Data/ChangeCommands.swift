@@ -161,7 +161,9 @@ struct WatchCommand: ClientCommand {
 
     private func deliver(_ value: [UInt8]) async throws(AviaryError) {
         guard !command.isEmpty else { return output(value: value) }
-        let variables = connection.childVariables.merging(["AVIARY_PATH": "\(path.path)"]) { $1 }
+        let variables = try connection.childVariables().merging(["AVIARY_PATH": "\(path.path)"]) {
+            $1
+        }
         let status = await (try ChildProcess(command, adding: variables, input: value)).wait()
         if status != 0 { printNotice("\(command[0]) has ended with the status \(status)") }
     }

@@ -132,12 +132,33 @@ class TestLostPackets:
         with Users(ensemble, others) as users:
             began = time.monotonic()
             gradual.lose_packets(ensemble.network, leader.id, 30)
-            # The leader keeps its quorum until both followers happen to give it up together.
             eventually(another_leads, "another member leads", 180, pause=0.2)
             print(f"another member leads after {time.monotonic() - began:.1f} s")
             users.check(AFTER_ANY_FAULT)
         print(f"the first leader led {leader.process.output().count('leading in broadcast')} times")
         assert another_leads()
+
+    def test_a_leader_that_its_followers_leave_in_turns_is_not_elected_again(self, start):
+        ensemble = start(3)
+        leader = ensemble.leader()
+        others = ensemble.followers()
+        with Users(ensemble, others) as users:
+            for other in random.sample(others, 2):
+                gradual.lose_answers(ensemble.network, leader.id, leader.seat.quorum, other.id)
+                # The logs get different lengths in this time.
+                time.sleep(random.uniform(0.1, 0.6))
+            with ensemble.network.at(leader.id):
+                reset = [
+                    "ss",
+                    "--kill",
+                    "--tcp",
+                    "state",
+                    "established",
+                    f"sport = {leader.seat.quorum}",
+                ]
+                subprocess.run(reset, check=True, capture_output=True)
+            users.check(AFTER_ANY_FAULT)
+        assert leader.role() != "leader"
 
 
 class TestFailingWinner:

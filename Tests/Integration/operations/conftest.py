@@ -14,7 +14,7 @@ from .recommended import RecommendedEnsemble
 
 @pytest.fixture
 def machines(tmp_path):
-    """The machines a to d, each with a single node."""
+    """The machines a to d, each with the package. Only a runs a single node."""
     packages = tmp_path / "packages"
     subprocess.run(
         [aviary.ROOT / "scripts/package", "--fast", aviary.binary(), packages], check=True
@@ -30,7 +30,8 @@ def machines(tmp_path):
                 printf '10.7.0.%s %s.example.org\\n' 1 a 2 b 3 c 4 d 1 aviary 3 renamed >>/etc/hosts
                 dpkg --install /shared/aviary_*.deb
             """)
-            wait_for_status(machine, "Node 1 leads")
+        made[0].run("systemctl enable --now aviary")
+        wait_for_status(made[0], "Node 1 leads")
         yield made
         for machine in made:
             print(machine.run("journalctl -q -u aviary -n 30"))

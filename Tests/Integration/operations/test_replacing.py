@@ -3,15 +3,16 @@
 import contextlib
 import json
 import os
+import subprocess
 import threading
 
 import pytest
-from harness import CANNOT, earlier
+from harness import CANNOT, aviary, earlier
 from harness.client import znode
 from harness.faults.disks import SmallDisk, why_no_mounts
 from harness.waiting import eventually
 
-from .managed import NO_DISK_ALARM, Node, succeeded
+from .managed import NO_DISK_ALARM, Node
 
 
 @pytest.fixture
@@ -196,15 +197,32 @@ def test_a_small_member_keeps_the_newest_part(machine, limit):
 
 @pytest.mark.long
 @pytest.mark.parametrize("command", [("remove", 1), ("replace", 1, 2)])
-def test_removing_the_last_copy_warns(machine, faults, tmp_path, command):
+def test_the_removal_of_the_only_copy_waits_for_the_fetch(machine, faults, tmp_path, command):
+    old, new = found(machine("old")), machine("new")
+    zxids = write_history(old)
+    switch = hold_fetch(new, faults, tmp_path)
+    new.join(old).wait_for_voters(1, 2)
+    new.wait_for_notice("fetching the history from node 1")
+    with new.client() as client:
+        client.delete("/v1/cluster/members/1").problem(409, "only-copy")
+    words = [aviary.binary(), "members", *map(str, command), "--dir", new.folder]
+    with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as removal:
+        assert "waiting until another member has the history" in removal.stderr.readline()
+        switch.unlink()
+        assert removal.wait(60) == 0
+    assert roles(new) == {2: "participant"}
+    assert version_at(new, zxids[0]).expect(200).json["text"] == "v0"
+
+
+@pytest.mark.long
+def test_the_only_copy_is_given_up_by_force(machine, faults, tmp_path):
     old, new = found(machine("old")), machine("new")
     write_history(old)
     hold_fetch(new, faults, tmp_path)
     new.join(old).wait_for_voters(1, 2)
     new.wait_for_notice("fetching the history from node 1")
-    ended = new.attempt("members", *command)
-    succeeded(ended)
-    assert "member 1 had the only known copy of the history up to" in ended.stderr
+    new.run("members", "remove", 1, "--force")
+    assert roles(new) == {2: "participant"}
 
 
 @pytest.mark.old_binary

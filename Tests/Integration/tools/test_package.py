@@ -17,6 +17,7 @@ from harness.waiting import eventually
 PAGE = "docs/operations/install.md"
 NODE = "http://127.0.0.1:7181"
 INSTALL = "apt-get install -y -qq /shared/aviary_*.deb"
+START = "systemctl enable --now aviary"
 
 
 def output(*command, **options):
@@ -130,6 +131,10 @@ def test_install_upgrade_remove_and_purge(machine):
         dpkg-deb -Znone --build /tmp/earlier /tmp/earlier.deb
         apt-get install -y -qq /tmp/earlier.deb
     """)
+    # A machine that needs only the command has no node that could answer by mistake.
+    assert service(machine, "UnitFileState") == "disabled"
+    assert machine.run("aviary lock /job -- echo ran 2>/dev/null || echo $?") == "69"
+    machine.run(START)
     wait_ready(machine)
     assert service(machine, "UnitFileState") == "enabled"
     pid = service(machine, "MainPID")
@@ -153,6 +158,13 @@ def test_install_upgrade_remove_and_purge(machine):
     assert machine.run("tail -1 /etc/aviary/aviary.cfg") == "backup.keep=5"
     assert "Failed" not in machine.run("journalctl -u aviary")
 
+    # A configuration that the new version refuses leaves the running node alone.
+    pid = service(machine, "MainPID")
+    machine.run("echo datadir=/srv >>/etc/aviary/aviary.cfg")
+    assert "did you mean dataDir?" in machine.run(f"{INSTALL} --reinstall 2>&1")
+    assert service(machine, "MainPID") == pid
+    machine.run("sed -i /^datadir/d /etc/aviary/aviary.cfg")
+
     machine.run("systemctl kill --signal=KILL aviary")
     eventually(lambda: service(machine, "NRestarts") == "1", "systemd restarts the node")
     wait_ready(machine)
@@ -167,6 +179,8 @@ def test_install_upgrade_remove_and_purge(machine):
     assert machine.run("find /etc/systemd -name 'aviary*'") == ""
 
     machine.run(INSTALL)
+    assert service(machine, "ActiveState") == "inactive"
+    machine.run(START)
     wait_ready(machine)
     assert machine.run(read) == "kept"
 
@@ -200,7 +214,7 @@ def test_a_purge_does_not_open_secured_data(machine):
         aviary set /kept one
     """)
     assert machine.run("aviary health") == "ready"
-    machine.run(f"apt-get purge -y -qq aviary; {INSTALL}")
+    machine.run(f"apt-get purge -y -qq aviary; {INSTALL}; {START}")
     assert machine.run("ss -Hltn") == ""
     # With any role for anonymous clients, the lack of TLS between members is the obstacle.
     check = "aviary config check /etc/aviary/aviary.cfg --http-anonymous none"
@@ -274,6 +288,7 @@ def test_three_installed_nodes_become_an_ensemble(packages, tmp_path):
             machine.run(f"""
                 printf '10.7.0.%s %s.example.org\\n' 1 a 2 b 3 c >>/etc/hosts
                 dpkg --install /shared/aviary_*.deb
+                {START}
             """)
             shutil.copytree(tmp_path / "tls", machine.path("/tmp/tls"))
             wait_ready(machine)

@@ -130,7 +130,8 @@ struct ExecCommand: ClientCommand {
     func start(_ variables: [String: String], _ supervisor: Supervisor) throws(AviaryError)
         -> ChildProcess
     {
-        try supervisor.start(command, connection.childVariables.merging(variables) { $1 })
+        try supervisor.start(
+            command, connection.childVariables(lending: .nothing).merging(variables) { $1 })
     }
 
     private func makeRestarter(

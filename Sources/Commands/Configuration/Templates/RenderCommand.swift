@@ -190,7 +190,7 @@ struct RenderCommand: ClientCommand {
     {
         let target = RenderedFile(
             path: file, permissions: permissions, check: check, command: command,
-            variables: connection.childVariables,
+            variables: try connection.childVariables(),
             reloadLimit: reloadTimeout?.value ?? (follow.once ? nil : .seconds(60)))
         if file == "-" {
             output(text)

@@ -1,0 +1,59 @@
+"""A restore gives nobody access that was taken back."""
+
+import re
+
+from harness import tls
+from harness.client import Client
+from harness.waiting import eventually
+
+
+def anonymous_status(node):
+    with Client(node.port, tls=tls.client_context(node.folder / "ca.pem")) as client:
+        return client.get("/v1/znodes/").status
+
+
+def token_for(node, name):
+    return re.search(r"avy_\w+", node.run("access", "add", name, "write"))[0]
+
+
+def test_the_settings_of_a_snapshot_are_the_present_ones(nodes, tmp_path):
+    a, b, c, d = nodes
+    a.run(
+        "init",
+        *a.place,
+        "--http-anonymous",
+        "read",
+        "--http-cors-origins",
+        "https://old.example.org",
+    )
+    b.join(a.start()).wait_for_voters(1, 2)
+    a.run("snapshot", tmp_path / "open")
+    preview = c.run("restore", tmp_path / "open", "--new-ca", *c.place, "--dry-run")
+    assert "anybody can read without a token" in preview
+
+    def restored_settings():
+        a.run("snapshot", tmp_path / "narrow")
+        return d.run("restore", tmp_path / "narrow", "--new-ca", *d.place, "--dry-run")
+
+    # Only one member is changed, so the narrower setting must count.
+    b.configure({"http.anonymous": "none", "http.cors.origins": "https://new.example.org"})
+    b.process.terminate()
+    b.start()
+    eventually(lambda: "anybody can" not in restored_settings(), "the change is stored")
+    d.run("restore", tmp_path / "narrow", "--new-ca", *d.place, "--yes")
+    assert "old.example.org" not in (d.folder / "aviary.cfg").read_text()
+    assert anonymous_status(d.start()) == 401
+
+
+def test_a_backup_brings_back_nothing_that_the_node_knows_to_be_revoked(founded, tmp_path):
+    node = founded[0]
+    kept, revoked = token_for(node, "kept"), token_for(node, "revoked")
+    node.run("access", "public", "/kept")
+    node.run("snapshot", tmp_path / "backup")
+    node.run("access", "revoke", "revoked")
+    node.run("access", "public", "/kept", "--withdraw")
+    node.process.terminate()
+    preview = node.run("restore", tmp_path / "backup", "--yes")
+    assert "Access:    kept." in preview and "Public:" not in preview
+    node.start().get("/v1/znodes/kept", kept).expect(200)
+    node.get("/v1/znodes/kept", revoked).expect(401)
