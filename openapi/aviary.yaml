@@ -1899,6 +1899,7 @@ paths:
       security: [{}, {admin: []}]
       parameters:
         - $ref: '#/components/parameters/ifMembers'
+        - $ref: '#/components/parameters/forceRemoval'
       requestBody:
         required: true
         content:
@@ -1935,10 +1936,11 @@ paths:
       summary: Remove a member; for administrators.
       description: |
         A removed leader gives its role to another voter. A removed member continues as an observer
-        until it is stopped.
+        until it is stopped, but only for a minute if the members use TLS.
       security: [{}, {admin: []}]
       parameters:
         - $ref: '#/components/parameters/ifMembers'
+        - $ref: '#/components/parameters/forceRemoval'
       responses:
         '200': {$ref: '#/components/responses/Members'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -3955,7 +3957,8 @@ components:
         A token with the role `read`, `write`, `owner` or `admin`. Reads need `read`, writes and
         sessions need `write`.
         An administrator is also ZooKeeper's `super`. On a node that listens only on
-        loopback and has no settings for access, local clients are administrators without a token.
+        loopback and has no settings for access, the node's own Unix user and root are
+        administrators without a token.
         Beside a token, the header `Aviary-Auth: digest user:password` adds a password.
 
         A client certificate can replace the token. It has the role that the file `http.tokens`
@@ -4117,6 +4120,13 @@ components:
         (`GET /v1/acl/{path}`) when you replace it. A tag still counts if a compressing proxy has
         made it weak, or has added a suffix such as `-gzip`.
       schema: {type: string}
+    forceRemoval:
+      name: force
+      in: query
+      description: >-
+        Remove a running member even if it has the only copy of some history. Otherwise that gets
+        409 `only-copy`.
+      schema: {$ref: '#/components/schemas/Flag'}
     ifMembers:
       name: If-Match
       in: header
@@ -5504,6 +5514,7 @@ components:
             from: {type: integer, format: int64, description: The member that sends it.}
             bytes: {type: integer, format: int64, description: How much has arrived.}
         waitsFor: {type: integer, format: int64, description: The replaced member that stays until this one has its history.}
+        incomplete: {type: boolean, description: 'Present if the member has lost earlier history, or has never got it.'}
         shortfall: {type: string, description: 'Present for an hour after a member has got only a part of the history. It says why: `no-room` or `stalled`.'}
     Member:
       type: object
@@ -5767,6 +5778,7 @@ components:
         - bad-members
         - static-members
         - change-in-progress
+        - only-copy
         - would-lose-quorum
         - cannot-lead
         - zxid-diverged

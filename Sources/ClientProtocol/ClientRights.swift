@@ -3,13 +3,16 @@ import Replica
 
 /// The subtrees that a connection may use at all. ACLs apply in addition.
 ///
-/// - Source: docs/appendices/zookeeper.md, "Ports".
+/// - Source: docs/appendices/zookeeper.md, "Opening the port".
 package struct ClientRights: Equatable, Sendable {
     /// It includes `writable`.
     private let readable: [ZnodePath]
     private let writable: [ZnodePath]
+    /// Only an administrator changes quotas, as over HTTP.
+    private let isAdministrator: Bool
 
-    package init(readable: [ZnodePath], writable: [ZnodePath]) {
+    package init(readable: [ZnodePath], writable: [ZnodePath], isAdministrator: Bool) {
+        self.isAdministrator = isAdministrator
         self.readable = readable + writable
         self.writable = writable
     }
@@ -31,6 +34,8 @@ package struct ClientRights: Equatable, Sendable {
         switch operation {
         case .closeSession: return true
         case .check(let path, _): return mayRead(path)
+        case _ where !isAdministrator && operation.path?.isAtOrBelow(SystemPath.quota) == true:
+            return false
         case .create(let create) where create.mode.isSequential:
             // With its number, `/app` would be a sibling of the subtree `/app`.
             return writable.contains {

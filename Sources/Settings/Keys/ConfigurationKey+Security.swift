@@ -15,7 +15,7 @@ extension ConfigurationKey {
             "file with the roles of other tokens, and of certificates"),
         .init(
             "http.anonymous", .choice(of: [Role.none, .read, .write]), \.http.anonymous,
-            default: "none; write on loopback without http.tokens and http.hosts",
+            default: "none",
             "role of clients without credentials"),
         .init(
             "http.hosts", .hosts, \.gateway.hosts, default: "",
