@@ -144,13 +144,13 @@ import Testing
         try await LoneGateway.run { lone in
             #expect(await lone.get("/v1/sessions").status == 200)
             #expect(await lone.get("/v1/sessions", [(header, "x")]).status == 401)
-            #expect(await lone.send(.put, "/v1/znodes/a", "", [(header, "x")]).status == 201)
+            #expect(await lone.send(.put, "/v1/znodes/a", "", [(header, "x")]).status == 401)
         }
     }
 
     @Test func `a request for another host than loopback is not a local administrator's`() throws {
         let head = HTTPRequestHead(method: .get, target: "/", headers: [("Host", "machine:7181")])
-        #expect(try Authenticator(AccessOptions()).identify(head).role == .write)
+        #expect(try Authenticator(AccessOptions()).identify(head).role == Role.none)
     }
 
     @Test func `a revoked client cannot keep its session with a health check`() async throws {

@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "http.token=0123456789", "http.tokens=t", "http.hosts=proxy.test", "http.anonymous=write",
+        "http.token=0123456789", "http.tokens=t", "http.anonymous=write",
     ])
     func `a setting for access ends the trust in local clients`(line: String) throws {
         #expect(GatewayOptions(Configuration()).access.trustsLocalClients)

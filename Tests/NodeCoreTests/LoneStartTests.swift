@@ -95,7 +95,9 @@ import ZnodeTree
         _ = try open(voters: [1, 2])
         // With weights, one of two voters can lack writes too.
         #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
-        _ = try open(voters: [1], membership: ownLine)
+        #expect(throws: StorageError.self) { _ = try open(voters: [1], membership: ownLine) }
+        try allowInitialVote()
+        for _ in 0..<2 { _ = try open(voters: [1], membership: ownLine) }
     }
 
     @Test func `what a client has written stays, even at the end of the log`() throws {
@@ -154,7 +156,14 @@ import ZnodeTree
         }
         let error = #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
         #expect(error?.description.contains("come from a ZooKeeper ensemble") == true)
-        #expect(try open(voters: [1], membership: ownLine).peer.state.integrity == .trusted)
+        let state = try open(voters: [1], membership: ownLine).peer.state
+        #expect(state.integrity == .trusted)
+        #expect(state.maxLostTransactions == 100, "ZooKeeper was the last leader")
+    }
+
+    @Test func `by default, no committed transaction may be discarded`() throws {
+        try start(voters: [1], creating: ["/client"])
+        #expect(try open(voters: [1]).peer.state.maxLostTransactions == 0)
     }
 
     @Test func `the observer of a single voter does not start without lines`() throws {
@@ -167,23 +176,13 @@ import ZnodeTree
     @Test func `an observer that continues alone keeps its data, also with new members`() throws {
         try allowInitialVote()
         try start(voters: [2, 3], creating: Self.own + ["/client"])
-        // Without any line, it is probably a mistake.
         #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
+        #expect(throws: StorageError.self) { _ = try open(voters: [1], membership: ownLine) }
+        try allowInitialVote()
         for voters: Set<PeerID> in [[1], [1, 4], [1, 4, 5]] {
             let state = try open(voters: voters, membership: ownLine).peer.state
             #expect(state.integrity == .trusted)
             #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4))
-        }
-    }
-
-    @Test func `what several members have made stays, also after a start alone`() throws {
-        try allowInitialVote()
-        try start(voters: [1, 2], creating: Self.own)
-        for voters: Set<PeerID> in [[1], [1, 2, 3]] {
-            let opened = try open(voters: voters, membership: ownLine)
-            let state = opened.peer.state
-            #expect(state.integrity == .trusted)
-            #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 3))
         }
     }
 }

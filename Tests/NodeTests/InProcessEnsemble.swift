@@ -17,6 +17,7 @@ final class InProcessEnsemble {
     private(set) var nodes: [PeerID: Node] = [:]
     private let ports: [PeerID: (quorum: Int, election: Int)]
     private let voters: Set<PeerID>
+    private let membership: Membership
     var snapCount: Int?
 
     init(_ count: Int) throws {
@@ -28,6 +29,10 @@ final class InProcessEnsemble {
             ports[id] = (try Self.freePort(), try Self.freePort())
         }
         self.ports = ports
+        membership = try Membership(
+            servers: ports.sorted { $0.key < $1.key }.map {
+                try Server(id: $0, parsing: "127.0.0.1:\($1.0):\($1.1)")
+            })
     }
 
     /// A port that was free a moment ago.
@@ -45,6 +50,7 @@ final class InProcessEnsemble {
             ensemble: EnsembleMembers(
                 quorum: .majority(voters: voters), configText: Array("version=0".utf8)),
             directory: DataDirectory.Configuration(dataDirectory: path))
+        settings.membership = membership
         settings.timing.tickTime = 500
         settings.replica.tickMs = 500
         settings.replica.snapshots.transactions = snapCount

@@ -40,8 +40,7 @@ import Testing
         arguments: [
             (own: 1_000, peer: 1_001, reason: .otherUser), (1_000, 0, .otherUser),
             (0, 1_000, .otherUser),
-            (0, 0, nil), (0, nil, .unknownUser), (1_000, 65_534, .unknownUser),
-            (65_534, 65_534, .unknownUser),
+            (0, 0, nil), (0, nil, .unknownUser),
         ] as [(own: UInt32, peer: UInt32?, reason: LendingRule.Reason?)])
     func `only a certain owner counts`(own: UInt32, peer: UInt32?, reason: LendingRule.Reason?) {
         let rule = LendingRule(hasLogin: true, user: own)

@@ -158,12 +158,17 @@ import Zab
     @Test func `unknown keys of the original are told, and change nothing`() throws {
         let (configuration, warnings) = try load(
             "admin.enableServer=false", "metricsProvider.className=x", "tickTime=5",
-            environment: ["AVIARY_TICKTIME": "7", "HOME": "/"])
+            environment: ["AVIARY_COLOR": "7", "HOME": "/"])
         #expect(configuration.timing.tick == .milliseconds(5))
         #expect(warnings.count == 3)
         #expect(warnings[0].hasSuffix("n1.cfg:1: admin.enableServer is not used by Aviary"))
         #expect(warnings[1].hasSuffix("n1.cfg:2: metricsProvider.className is not used by Aviary"))
-        #expect(warnings[2] == "environment variable AVIARY_TICKTIME is not used by Aviary")
+        #expect(warnings[2] == "environment variable AVIARY_COLOR is not used by Aviary")
+    }
+
+    @Test func `a misspelt key or variable is an error`() {
+        #expect(throws: (any Error).self) { try load("datadir=/x") }
+        #expect(throws: (any Error).self) { try load(environment: ["AVIARY_DATADIR": "/x"]) }
     }
 
     @Test(arguments: ["ENDPOINTS", "TOKEN", "USER", "CACERT", "CERT", "KEY", "VALUES"])

@@ -131,7 +131,7 @@ import ZnodeTree
         #expect(leader.create("/q/b").folderWithEndingCounter == "/q")
     }
 
-    @Test func `the counter stops at its largest value and then names repeat`() {
+    @Test func `at the counter's end, only locks that are ordered by zxid get a name`() {
         var leader = Leader()
         leader.create("/q")
         leader.tree.applyAsIs(
@@ -140,10 +140,13 @@ import ZnodeTree
                     path: "/q/x", data: nil, acl: ACL.open, mode: .persistent,
                     parentCVersion: 2_147_483_646)), &leader.zxid)
         #expect(leader.create("/q/n", mode: .sequential).createdPath == "/q/n2147483646")
-        #expect(leader.create("/q/n", mode: .sequential).createdPath == "/q/n2147483647")
+        #expect(leader.tree.stat(of: "/q")?.hasCounterEnded == true)
         let pzxid = leader.tree.stat(of: "/q")?.pzxid
-        #expect(leader.code(.create("/q/n", mode: .sequential)) == .nodeExists)
-        #expect(leader.code(.create("/q/m", mode: .sequential)) == .ok)
+        #expect(leader.code(.create("/q/n", mode: .sequential)) == .badArguments)
+        #expect(leader.code(.create("/q/e", mode: .ephemeral(sequential: true))) == .badArguments)
+        #expect(leader.code(.create("/q/plain")) == .ok)
+        let lock = leader.create("/q/m", mode: .sequential, as: [.orderedByCreation])
+        #expect(lock.createdPath == "/q/m2147483647")
         #expect(leader.tree.stat(of: "/q")?.pzxid == pzxid)
     }
 }

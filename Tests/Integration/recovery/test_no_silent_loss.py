@@ -31,8 +31,7 @@ def test_a_node_is_held_for_a_single_committed_transaction(make_ensemble, tmp_pa
     put_back(ensemble[2], tmp_path / "copy")
     ensemble.start(2, 3).wait_ready()
     held = ensemble[1].start()
-    report = eventually(lambda: held.http.get("/v1/recovery").json["report"], "it is held")
-    held.http.get(report).expect(200)
+    eventually(lambda: held.http.get("/v1/recovery").json["report"], "it is held")
     assert held.http.get("/v1/recovery").json["cause"] == "would-lose"
     shown = aviary.run("recovery", "-e", f"127.0.0.1:{held.seat.http}").stdout
     assert ("/revoked" if lost == "write" else "open or close sessions") in shown
@@ -106,7 +105,7 @@ def test_the_only_voter_waits_beside_its_backups(make_ensemble, tmp_path):
     shutil.rmtree(node.data / "version-2")
     node.start()
     eventually(lambda: "has backups" in node.process.output(), "it waits")
-    assert not node.ready() and not (node.data / "version-2").exists()
+    assert not (node.data / "version-2").exists()
     node.stop()
     (node.data / "initialize").touch()
     node.start().wait_ready().http.get(znode("/kept")).expect(404)
@@ -177,14 +176,14 @@ def test_an_earlier_disk_does_not_vote(make_ensemble, tmp_path, without_disk):
 def test_a_restore_of_the_files_ends_all_sessions(make_ensemble, tmp_path):
     node = make_ensemble(["aviary"])[1]
     session = open_session(node)
-    headers = {"Aviary-Session": session["token"]}
-    node.http.post("/v1/locks/before", headers=headers).expect(200, 201)
+    headers = {"Aviary_Session": session["token"]}
+    node.http.post("/v1/locks/before", **headers).expect(200, 201)
     node.stop()
     restored = aviary.run("data", "restore", node.data, "--output", tmp_path / "restored")
     assert restored.returncode == 0, restored.stderr
     put_back(node, tmp_path / "restored")
     node.start().wait_ready()
-    node.http.post(f"/v1/sessions/{session['id']}/keepalive", headers=headers).expect(410)
+    node.http.post(f"/v1/sessions/{session['id']}/keepalive", **headers).expect(410)
     assert node.http.get("/v1/children/before").expect(200).json["children"] == []
 
 

@@ -99,7 +99,7 @@ def test_the_clients_of_nginx_get_no_role(make_ensemble, tmp_path):
     with nginx(
         tmp_path / "nginx", f"location / {{ proxy_pass http://127.0.0.1:{node.seat.http}; }}"
     ) as proxy:
-        assert role_at(proxy.port, NOBODY) == "none"
+        assert role_at(proxy.seat.http, NOBODY) == "none"
 
 
 def test_the_proxy_lends_its_user_to_nobody(make_ensemble, tmp_path):

@@ -43,7 +43,7 @@ import ZnodeTree
         return try #require(tree)
     }
 
-    @Test func `every state of the past comes back exactly`() throws {
+    @Test func `every state of the past comes back exactly, but without its sessions`() throws {
         let disk = MemoryDisk()
         let moments = try history(on: disk)
         for (number, moment) in moments.enumerated() {
@@ -51,9 +51,15 @@ import ZnodeTree
                 to: .zxid(moment.zxid), from: DataSource("data", on: disk))
             try restoration.write(to: "out\(number)")
             let tree = try opened("out\(number)", on: disk)
-            #expect(bytes(of: tree) == moment.body)
+            #expect(bytes(of: restoration.tree) == moment.body)
+            #expect(restoration.tree.digest == moment.digest)
+            #expect(bytes(of: tree) == bytes(of: restoration.successorState().tree))
+            let ephemerals = restoration.tree.sessions.flatMap {
+                restoration.tree.ephemerals(of: $0.id)
+            }
+            #expect(tree.sessionCount == 0)
+            #expect(tree.nodeCount == restoration.tree.nodeCount - ephemerals.count)
             #expect(tree.lastApplied == Zxid(epoch: restoration.epoch, counter: 0))
-            #expect(tree.digest == moment.digest)
             #expect(try IntegrityCheck(of: DataSource("out\(number)", on: disk)).problems.isEmpty)
         }
     }
@@ -178,9 +184,10 @@ import ZnodeTree
                 lineage.mayContain(last) && !lineage.mayContain(last.next),
                 "nobody has what came behind it")
             #expect(lineage.mayContain(tree.lastApplied))
-            #expect(
-                try StateDifference(DataSource(source, on: disk), DataSource(output, on: disk))
-                    .isEmpty)
+            // The first restore has also ended the sessions.
+            let difference = try StateDifference(
+                DataSource(source, on: disk), DataSource(output, on: disk))
+            #expect(difference.isEmpty == (output == "second"))
             source = output
         }
     }
@@ -269,7 +276,8 @@ import ZnodeTree
         let zxid = try Restoration(to: nil, from: DataSource(file, on: disk))
         try zxid.write(to: "out")
         let moment = try #require(moments.first { $0.zxid == zxid.zxid })
-        #expect(bytes(of: try opened("out", on: disk)) == moment.body)
+        #expect(bytes(of: zxid.tree) == moment.body)
+        #expect(bytes(of: try opened("out", on: disk)) == bytes(of: zxid.successorState().tree))
     }
 
     @Test(arguments: 0..<20)
@@ -277,8 +285,9 @@ import ZnodeTree
         throws
     {
         let disk = MemoryDisk()
-        let moments = try history(on: disk)
-        try Restoration(to: nil, from: DataSource("data", on: disk)).write(to: "out")
+        _ = try history(on: disk)
+        let restoration = try Restoration(to: nil, from: DataSource("data", on: disk))
+        try restoration.write(to: "out")
         try disk.makeDirectory("copy/version-2")
         for name in try disk.names(in: "out/version-2") {
             let bytes = try #require(try disk.content(of: "out/version-2/\(name)"))
@@ -287,7 +296,8 @@ import ZnodeTree
         _ = try opened("copy", on: disk)
         var generator = Simulation.SeededGenerator(seed: seed)
         disk.crash(using: &generator)
-        #expect(bytes(of: try opened("copy", on: disk)) == moments.last?.body)
+        #expect(
+            bytes(of: try opened("copy", on: disk)) == bytes(of: restoration.successorState().tree))
     }
 
     /// Restored data, with the folder of the logs as the old ensemble has left it.

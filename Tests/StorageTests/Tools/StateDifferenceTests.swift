@@ -8,10 +8,12 @@ import Testing
         let disk = MemoryDisk()
         var recorder = try DataRecorder.open(on: disk)
         try recorder.fill(10, below: "/a")
+        try recorder.snapshot()
         _ = recorder.finish()
-        try Restoration(to: nil, from: DataSource("data", on: disk)).write(to: "copy")
+        let snapshot = try #require(
+            DataInspection(of: DataSource("data", on: disk)).snapshots.first)
         let difference = try StateDifference(
-            DataSource("data", on: disk), DataSource("copy", on: disk))
+            DataSource("data", on: disk), DataSource(snapshot.file, on: disk))
         #expect(difference.isEmpty)
         #expect(difference.first.digest == difference.second.digest)
     }

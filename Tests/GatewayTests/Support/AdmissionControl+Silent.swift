@@ -1,0 +1,9 @@
+import Logging
+
+@testable import Gateway
+
+extension AdmissionControl {
+    convenience init(_ context: GatewayContext) {
+        self.init(context, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    }
+}
