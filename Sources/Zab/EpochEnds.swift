@@ -28,18 +28,23 @@ package struct EpochEnds: Equatable, Sendable {
 
     /// Adds the next transaction of the history.
     mutating func append(_ proposal: Proposal) {
-        let isKnown = proposal.zxid.counter == 1 && !Self.hasOtherEncodings(proposal)
-        let beginning = isKnown ? CRC32C.checksum(of: proposal.payload) : 0
+        let beginning = proposal.zxid.counter == 1 ? Self.checksum(of: proposal) : 0
         append(EpochEnd(last: proposal.zxid, beginning: beginning))
     }
 
-    /// ZooKeeper 3.5 logs a transaction without its digest. The bytes then differ from those on
-    /// other servers, so the checksums cannot be compared. Error transactions have no digest on any
-    /// server, so the result is false for them. A failed multi has two forms too.
-    private static func hasOtherEncodings(_ proposal: Proposal) -> Bool {
+    /// A checksum that is the same on all servers; 0 if there is none.
+    private static func checksum(of proposal: Proposal) -> UInt32 {
         // Bytes that cannot be read are compared as they are.
-        guard let record = try? TxnRecord(payload: proposal.payload) else { return false }
-        return (record.digest == nil && record.header.type != .error) || record.isFailedMulti
+        guard let record = try? TxnRecord(payload: proposal.payload) else {
+            return CRC32C.checksum(of: proposal.payload)
+        }
+        // ZooKeeper has two forms of a failed multi, with the same header.
+        if record.isFailedMulti {
+            return CRC32C.checksum(of: proposal.payload.prefix(TxnHeader.size))
+        }
+        // ZooKeeper 3.5 logs a transaction without its digest. An error has none on any server.
+        if record.digest == nil, record.header.type != .error { return 0 }
+        return CRC32C.checksum(of: proposal.payload)
     }
 
     /// Adds a transaction whose content is not known.
