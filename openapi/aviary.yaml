@@ -5793,6 +5793,7 @@ components:
         - unsupported-encoding
         - expectation-failed
         - misdirected
+        - other-ensemble
         - precondition-required
         - busy
         - throttled

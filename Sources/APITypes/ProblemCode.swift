@@ -241,6 +241,9 @@ package final class ProblemCode: Equatable, Sendable {
         http.hosts, so that no web page can reach it under another name. A proxy must pass on \
         such a name in the header Host.
         """)
+    package static let otherEnsemble: ProblemCode = ProblemCode(
+        "other-ensemble", 421, "Node of another ensemble",
+        "This node belongs to another ensemble than the client's other nodes.", isRetryable: true)
     package static let preconditionRequired = ProblemCode(
         "precondition-required", 428, "Condition required",
         "This request needs the header If-Match.")
@@ -388,6 +391,7 @@ extension ProblemCode: CaseIterable {
         zxidDiverged, ambiguousTime, historyGone, cursorExpired, cursorDiverged, preconditionFailed,
         tooLarge,
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
+        otherEnsemble,
         preconditionRequired, busy, throttled, tooManyKeys, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, badIssuer,

@@ -62,6 +62,11 @@ final class AdmissionControl: Sendable {
     private func admit(
         _ head: HTTPRequestHead, _ credentials: inout Credentials
     ) throws(Problem) -> MatchedRequest {
+        // This comes first, because a refusal of the credentials would end the client's call.
+        if context.ensembleHeaders.isForOther(head) {
+            try gate.checkHost(head)
+            throw Problem(.otherEnsemble)
+        }
         credentials = try identifyClient(head)
         checkProof(head, &credentials)
         let match = try MatchedRequest(head)

@@ -213,6 +213,7 @@ final class ClusterStateProvider: Sendable {
         let state = clusterState()
         past.withLock { $0.record(state.view, at: node.wallClock) }
         gate.note(members: state.view.members)
+        context.ensembleHeaders.note(members: state.view.members)
         gate.note(hosts: node.status.membership.servers.map(\.host))
         let full = state.view.members.filter { $0.alarms.contains(Alarm.noSpace.rawValue) }
         node.setMembersWithFullDisks(full: Set(full.map(\.id)))

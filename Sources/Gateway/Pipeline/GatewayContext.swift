@@ -16,6 +16,7 @@ final class GatewayContext: Sendable {
     let authenticator: Authenticator
     let clientCounts: ClientCounts = ClientCounts()
     let clientWatch: ClientMonitor
+    let ensembleHeaders: EnsembleHeaders
     let startedAt = ContinuousClock.now
     /// The value of the header `Aviary-Node`: the id of this node.
     let nodeName: [UInt8]
@@ -33,6 +34,7 @@ final class GatewayContext: Sendable {
         nodeName = Array(String(node.id).utf8)
         keyRetentionMs = Atomic(options.keyRetention.milliseconds)
         access = CommittedAccessList(node)
+        ensembleHeaders = EnsembleHeaders(node, adminToken: options.access.adminToken)
         clientWatch = ClientMonitor(node: node, access: access, counts: clientCounts)
         issuedTokens = JWTAuthenticator(node, access, fetch: options.fetchFromIssuer)
         authenticator = Authenticator(options.access, ensemble: access, issuedTokens: issuedTokens)

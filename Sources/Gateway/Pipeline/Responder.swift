@@ -182,6 +182,8 @@ final class Responder: Sendable {
                 response.headers.add("Aviary-Warning", ErrorHints.waitWithoutTag)
             }
         }
+        context.ensembleHeaders.add(
+            to: &response, call.request.head, call.credentials, problem: problem)
         if case .dropped = call.message {
             response.headers.add("Aviary-Warning", WriteMessage.warning)
         }
@@ -218,6 +220,7 @@ final class Responder: Sendable {
         let slot = problem.expiredName.map(context.clientCounts.slot) ?? credentials.countingSlot
         context.clientCounts.count(slot, status: response.status)
         requestLog.add(head, requestID, refusedWith: problem)
+        context.ensembleHeaders.add(to: &response, head, credentials, problem: problem)
         auditor.signAndAudit(for: &response, problem: problem, head: head, credentials: credentials)
         gate.addCORSHeaders(head.headers, asAnonymous: credentials.isForeignPage, to: &response)
         return response

@@ -6,7 +6,7 @@ import Zab
 /// One member in the answer to `/v1/cluster`.
 package struct ClusterMember: Equatable, Sendable {
     package let id: PeerID
-    let isVoter: Bool
+    package let isVoter: Bool
     /// Whether the node runs, although it is no longer a member.
     package var isRemoved = false
     package var role = "down"
