@@ -1,6 +1,10 @@
 /// What a client is made of. A client that is derived from another one begins with a copy.
 package struct ClientSettings: Sendable {
+    /// The configured addresses.
     package internal(set) var endpoints: [Endpoint]
+    package var nodes: SharedNodes
+    /// If set, no other node is asked.
+    var onlyNode: Endpoint?
     /// Added to every request that lacks them.
     var headers: [String: String]
     /// Its token replaces the one in `headers`.
@@ -17,6 +21,7 @@ package struct ClientSettings: Sendable {
     let report: @Sendable (String) -> Void
     let environment: CallEnvironment
 
+    /// The client learns no members, unless `nodes` is replaced.
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport, timeout: Duration?, keepsOrder: Bool = false,
@@ -25,6 +30,7 @@ package struct ClientSettings: Sendable {
         environment: CallEnvironment = CallEnvironment()
     ) {
         self.endpoints = endpoints
+        nodes = SharedNodes(KnownNodes(endpoints, isVerified: false))
         headers = credentials
         self.tokenFile = tokenFile
         self.transport = transport

@@ -8,6 +8,7 @@ public final class EnsembleClient: Sendable {
     /// The time after a limit in which a call may learn a write's outcome, or leave a queue.
     static let allowance: Duration = CallState.allowance
 
+    /// The configured addresses, without the members that the client has learned.
     public let endpoints: [AviaryEndpoint]
     private let settings: ClientSettings
     private let memory: Mutex<ClientMemory>
@@ -36,16 +37,18 @@ public final class EnsembleClient: Sendable {
         let token = withoutBlanks(token ?? "")
         let file = token.hasPrefix("@") ? try TokenFile(String(token.dropFirst())) : nil
         let credentials = token.isEmpty || file != nil ? [:] : ["Authorization": "Bearer " + token]
-        self.init(
-            ClientSettings(
-                endpoints, credentials: credentials, tokenFile: file, transport: transport,
-                timeout: timeout, keepsOrder: keepsOrder, values: values, wording: nil,
-                report: onTrouble))
+        var settings = ClientSettings(
+            endpoints, credentials: credentials, tokenFile: file, transport: transport,
+            timeout: timeout, keepsOrder: keepsOrder, values: values, wording: nil,
+            report: onTrouble)
+        settings.nodes = SharedNodes(KnownNodes(endpoints, isVerified: true))
+        self.init(settings)
     }
 
     package convenience init(_ settings: ClientSettings) {
-        self.init(
-            settings, order: AddressOrder(Array(settings.endpoints.indices)), writes: WriteCount())
+        let nodes = settings.nodes.current
+        let order = AddressOrder(settings.onlyNode.map { [$0] } ?? nodes.all, of: nodes)
+        self.init(settings, order: order, writes: WriteCount())
     }
 
     private init(_ settings: ClientSettings, order: AddressOrder, writes: WriteCount) {
@@ -60,7 +63,8 @@ public final class EnsembleClient: Sendable {
     package func withRandomNodeOrder() -> EnsembleClient {
         if settings.keepsOrder || memory.withLock({ $0.order.isRandom }) { return self }
         var random = settings.environment.random()
-        let order = AddressOrder(endpoints.indices.shuffled(using: &random), isRandom: true)
+        let nodes = knownNodes
+        let order = AddressOrder(nodes.all.shuffled(using: &random), of: nodes, isRandom: true)
         return EnsembleClient(settings, order: order, writes: writes)
     }
 
@@ -73,17 +77,33 @@ public final class EnsembleClient: Sendable {
         return EnsembleClient(settings)
     }
 
-    /// A client for one node, perhaps with another token.
+    /// A client for one node of any ensemble, perhaps with another token.
     package func pinned(_ endpoint: Endpoint, token: String? = nil) -> EnsembleClient {
         var settings = settings
-        settings.endpoints = [endpoint]
-        settings.statedTimeout = timeout
+        settings.nodes = SharedNodes(KnownNodes([endpoint], isVerified: false))
         if let token {
             settings.headers["Authorization"] = "Bearer " + token
             settings.tokenFile = nil
         }
+        return Self.client(for: endpoint, settings)
+    }
+
+    /// A client that asks only this one of the ensemble's nodes.
+    package func only(_ endpoint: Endpoint) -> EnsembleClient {
+        Self.client(for: endpoint, settings)
+    }
+
+    private static func client(for node: Endpoint, _ settings: ClientSettings) -> EnsembleClient {
+        var settings = settings
+        (settings.endpoints, settings.onlyNode) = ([node], node)
+        settings.statedTimeout = settings.timeout
         return EnsembleClient(settings)
     }
+
+    package var knownNodes: KnownNodes { settings.nodes.current }
+
+    /// Whether one of the addresses has turned out to belong to another ensemble.
+    package var hasMetStranger: Bool { knownNodes.hasMetStranger }
 
     /// For how long a request is tried again.
     var timeout: Duration { settings.timeout }
@@ -94,10 +114,13 @@ public final class EnsembleClient: Sendable {
     var hasTokenFile: Bool { settings.tokenFile?.reading.canChange == true }
 
     /// The nodes in a random order, unless the client keeps the given one.
-    var spreadEndpoints: [Endpoint] { settings.keepsOrder ? endpoints : endpoints.shuffled() }
+    var spreadEndpoints: [Endpoint] {
+        let nodes = knownNodes
+        return settings.keepsOrder ? nodes.all : nodes.ranked(nodes.all.shuffled())
+    }
 
     /// The node that the next request goes to.
-    var preferredEndpoint: Endpoint? { memory.withLock { $0.order.first }.map { endpoints[$0] } }
+    var preferredEndpoint: Endpoint? { memory.withLock { $0.order.first } }
 
     func valueForm(_ stated: DocumentValue.Form?) -> DocumentValue.Form {
         stated ?? settings.values ?? .exact
@@ -171,15 +194,20 @@ public final class EnsembleClient: Sendable {
 
     private func step(_ state: inout CallState, _ input: CallState.Input) -> CallState.Action {
         let tokenFile = settings.tokenFile?.reading
-        let (action, notes) = memory.withLock { memory in
-            var context = CallContext(
-                now: settings.environment.now(), random: settings.environment.random(),
-                isCancelled: Task.isCancelled, tokenFile: tokenFile, memory: memory)
-            let action = state.step(input, &context)
-            memory = context.memory
-            return (action, context.notes)
+        let (action, notes, newList) = memory.withLock { memory in
+            settings.nodes.known.withLock { nodes in
+                var context = CallContext(
+                    now: settings.environment.now(), random: settings.environment.random(),
+                    isCancelled: Task.isCancelled, tokenFile: tokenFile, memory: memory,
+                    nodes: nodes)
+                let action = state.step(input, &context)
+                let isNew = context.nodes.tag != nodes.tag
+                (memory, nodes) = (context.memory, context.nodes)
+                return (action, context.notes, isNew ? nodes.list : nil)
+            }
         }
         for note in notes { carryOut(note) }
+        if let newList { settings.nodes.onList(newList) }
         return action
     }
 

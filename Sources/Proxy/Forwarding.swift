@@ -20,13 +20,10 @@ struct Forwarding: Sendable {
         case once
     }
 
-    /// These concern one node, and the proxy does not say which one it asks.
-    private static let routesOfOneNode: [String] = [
-        "/metrics", "/commands", "/v1/recovery",
-    ]
     /// These headers concern only the connection to the proxy, or other programs on loopback.
     private static let localHeaders: Set<String> = [
-        "Connection", "Content-Length", "Cookie", "Expect", "Host", "Keep-Alive",
+        "Aviary-Ensemble", "Aviary-Members", "Connection", "Content-Length", "Cookie", "Expect",
+        "Host", "Keep-Alive",
         "Proxy-Authorization", "Proxy-Connection", "Te", "Trailer", "Transfer-Encoding", "Upgrade",
     ]
 
@@ -39,7 +36,9 @@ struct Forwarding: Sendable {
     let worksWithoutLogin: Bool
 
     /// Refuses what the proxy never passes on.
-    static func check(_ head: HTTPRequestHead, _ route: RouteSummary, members: [Endpoint])
+    static func check(
+        _ head: HTTPRequestHead, _ route: RouteSummary, members: @autoclosure () -> [Endpoint]
+    )
         throws(Problem)
     {
         // A web page can reach loopback under its own name (DNS rebinding).
@@ -47,8 +46,9 @@ struct Forwarding: Sendable {
             throw Problem(.misdirected, "The proxy accepts only 127.0.0.1 or localhost in Host.")
         }
         if head.method == .other { throw Problem(.methodNotAllowed) }
-        if routesOfOneNode.contains(where: route.address.hasPrefix) {
-            let urls = members.map { "\($0)" }.joined(separator: ", ")
+        // The proxy does not say which node it asks.
+        if KnownNodes.routesOfOneNode.contains(where: route.address.hasPrefix) {
+            let urls = members().map { "\($0)" }.joined(separator: ", ")
             throw Problem(
                 .forbidden, "This concerns one node, so ask it without the proxy: \(urls).")
         }

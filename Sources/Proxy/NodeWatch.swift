@@ -12,16 +12,18 @@ final class NodeWatch: Sendable {
     private struct State {
         var waits: [Int: Wait] = [:]
         var lastNumber: Int = 0
+        /// The nodes that have a task of `watch`.
+        var watched: Set<Endpoint> = []
     }
 
     private static let interval: Duration = .seconds(1)
 
-    private let nodes: [Endpoint]
+    private let nodes: SharedNodes
     private let transport: any AviaryTransport
     private let state: Mutex<State> = Mutex(State())
 
     /// `transport` sends the probes.
-    init(_ nodes: [Endpoint], transport: any AviaryTransport) {
+    init(_ nodes: SharedNodes, transport: any AviaryTransport) {
         self.nodes = nodes
         self.transport = transport
     }
@@ -47,18 +49,25 @@ final class NodeWatch: Sendable {
     /// Probes until the task is cancelled.
     func run() async {
         await withDiscardingTaskGroup { group in
-            for node in nodes { group.addTask { await self.watch(node) } }
+            repeat {
+                for node in nodes.current.all
+                where state.withLock({ $0.watched.insert(node).inserted }) {
+                    group.addTask { await self.watch(node) }
+                }
+            } while await pause(Self.interval)
         }
     }
 
     private func watch(_ node: Endpoint) async {
         var verdict = NodeVerdict()
         var lastProbe = ContinuousClock.now
+        defer { state.withLock { _ = $0.watched.remove(node) } }
         while await pause(max(.zero, lastProbe + Self.interval - .now)) {
             lastProbe = .now
             // Most requests are over in a moment, and need no probe.
             guard waits(at: node).contains(where: { lastProbe - $0.since > Self.interval / 2 })
             else {
+                guard nodes.current.all.contains(node) || !waits(at: node).isEmpty else { return }
                 verdict = NodeVerdict()
                 continue
             }
@@ -74,7 +83,7 @@ final class NodeWatch: Sendable {
     }
 
     private func isAnyReady(except node: Endpoint) async -> Bool {
-        for other in nodes where other != node {
+        for other in nodes.current.all where other != node {
             if await probe(other) == .ready { return true }
         }
         return false

@@ -27,7 +27,7 @@ final class ProxyHandler: HTTPHandler {
         if head.contentLength == 0 { return .accept(limit: 0) }
         let route = RouteSummary(of: head)
         do {
-            try Forwarding.check(head, route, members: relay.anonymous.endpoints)
+            try Forwarding.check(head, route, members: relay.anonymous.knownNodes.all)
         } catch {
             return .refuse(error.response())
         }
@@ -49,7 +49,7 @@ final class ProxyHandler: HTTPHandler {
         let route = RouteSummary(of: request.head)
         let forwarding: Forwarding
         do {
-            try Forwarding.check(request.head, route, members: relay.anonymous.endpoints)
+            try Forwarding.check(request.head, route, members: relay.anonymous.knownNodes.all)
             forwarding = try Forwarding(
                 request.head, route, body: request.body,
                 isOfStranger: lending.doubt(about: request.head) != nil, timeout: timeout, now: .now

@@ -13,7 +13,7 @@ final class Relay: Sendable {
 
     init(login: ClientSettings?, anonymous: ClientSettings) {
         // A port may demand the login's certificate, even for a probe.
-        let watch = NodeWatch(anonymous.endpoints, transport: (login ?? anonymous).transport)
+        let watch = NodeWatch(anonymous.nodes, transport: (login ?? anonymous).transport)
         func watched(_ settings: ClientSettings) -> EnsembleClient {
             var settings = settings
             settings.transport = WatchedTransport(transport: settings.transport, watch: watch)

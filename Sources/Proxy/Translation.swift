@@ -5,9 +5,10 @@ import HTTPServer
 
 /// Makes the client's response from the result of a call.
 struct Translation {
-    /// The server writes these headers itself.
+    /// These headers concern only the connection to the node.
     private static let localHeaders: Set<String> = [
-        "connection", "content-length", "date", "keep-alive", "transfer-encoding",
+        "aviary-ensemble", "aviary-members", "connection", "content-length", "date", "keep-alive",
+        "transfer-encoding",
     ]
 
     private static let refusedLogin: String? =

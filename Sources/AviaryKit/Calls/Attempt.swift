@@ -8,8 +8,7 @@ struct Attempt {
 
     private static let maxRedirects: Int = 3
 
-    /// The index of the address.
-    let index: Int
+    let endpoint: Endpoint
     let startedAt: ContinuousClock.Instant
     private let request: Request
     private let round: Int
@@ -18,18 +17,16 @@ struct Attempt {
     private let settings: ClientSettings
 
     init(
-        _ request: Request, at index: Int, round: Int, cutoff: ContinuousClock.Instant?,
+        _ request: Request, at endpoint: Endpoint, round: Int, cutoff: ContinuousClock.Instant?,
         settings: ClientSettings, now: ContinuousClock.Instant
     ) {
         self.request = request
-        self.index = index
+        self.endpoint = endpoint
         self.round = round
         self.cutoff = cutoff
         self.settings = settings
         startedAt = now
     }
-
-    private var endpoint: Endpoint { settings.endpoints[index] }
 
     private var isWrite: Bool { !request.isRepeatable || request.key != nil }
 
@@ -38,7 +35,7 @@ struct Attempt {
             $0.endpoint == endpoint && context.now - $0.time < .seconds(1)
         }
         let isProven = request.key != nil && hasJustWritten == true
-        guard isWrite && !isProven || request.isSlow, settings.endpoints.count > 1 else {
+        guard isWrite && !isProven || request.isSlow, settings.endpoints != [endpoint] else {
             return exchangeAfterProbe(key: key, now: context.now)
         }
         return Exchange(

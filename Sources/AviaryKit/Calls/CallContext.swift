@@ -1,4 +1,4 @@
-/// All that one step of a call knows of the world. The step may change `memory`, and add `notes`.
+/// All that one step of a call knows of the world. The step may change `memory` and `nodes`, and add `notes`.
 struct CallContext {
     /// What the driver does besides the step's action.
     enum Note {
@@ -16,6 +16,7 @@ struct CallContext {
     let isCancelled: Bool
     let tokenFile: TokenFile.Reading?
     var memory: ClientMemory
+    var nodes: KnownNodes
     var notes: [Note] = []
 }
 

@@ -33,6 +33,11 @@ struct CallFailure: Error {
             // A proxy may pass on only /v1, so its page is harmless as the answer to a probe.
             let isHarmless = exchange.purpose == .probe && answer.status < 500 && !answer.asksForTLS
             return isHarmless ? .success(answer) : .failure(page(answer, exchange))
+        case .success(let answer) where answer.isFromStranger:
+            var error = AviaryError(
+                .unavailable, code: "other-ensemble", "it belongs to another ensemble")
+            error.response = answer
+            return .failure(CallFailure(temporary: error, contact: .node))
         case .success(let answer) where answer.status < 400:
             return .success(answer)
         case .success(let answer):

@@ -160,7 +160,8 @@ struct CallState {
         if exchange.request.headers["Authorization"] == nil {
             exchange.token = tokenOfLostCopy ?? context.tokenFile?.token
         }
-        let signed = exchange.signedRequest(headers: settings.headers)
+        var signed = exchange.signedRequest(headers: settings.headers)
+        context.nodes.addHeaders(for: exchange.endpoint, to: &signed.headers)
         if let obstacle = obstacle(to: signed, context) {
             return proceed(after: exchange, .failure(CallFailure(obstacle)), in: attempt, &context)
         }
@@ -182,7 +183,10 @@ struct CallState {
         _ context: inout CallContext
     ) -> Action {
         if case .success(let answer) = reply, answer.isFromNode {
-            keyExpiry?.noteRetention(in: answer, now: context.now)
+            if !answer.isFromStranger { keyExpiry?.noteRetention(in: answer, now: context.now) }
+            context.notes += context.nodes.note(answer, from: exchange.endpoint).map {
+                .report("warning: " + $0)
+            }
         }
         let result = exchange.result(
             of: reply, settings: settings, &context)
@@ -205,13 +209,13 @@ struct CallState {
         case .send(let next):
             return send(next, in: attempt, &context)
         case .end(.success(let answer)):
-            rounds.noteAnswer(answer, at: attempt.index, &context)
+            rounds.noteAnswer(answer, at: attempt.endpoint, &context)
             return reachGoal(answer, &context)
         case .end(.failure(let failure)):
             if failure.error.outcome != .notApplied, lostCopy == .none {
                 lostCopy = .lost(since: attempt.startedAt, token: exchange.token)
             }
-            guard let last = rounds.noteFailure(failure, at: attempt.index, &context) else {
+            guard let last = rounds.noteFailure(failure, at: attempt.endpoint, &context) else {
                 return goOn(&context)
             }
             return missGoal(last, &context)

@@ -9,7 +9,9 @@ struct Rounds {
     private enum Position {
         case beforeRound
         /// `mayReconnect`: one address in a round gets a second attempt, if an old connection fails.
-        case inRound(waiting: ArraySlice<Int>, mayReconnect: Bool)
+        case inRound(waiting: ArraySlice<Endpoint>, mayReconnect: Bool)
+        /// The time has ended before each address was asked.
+        case cutShort
         case over
     }
 
@@ -26,6 +28,10 @@ struct Rounds {
     private let settings: ClientSettings
     private var position: Position = .beforeRound
     private var round: Int = 0
+    /// The addresses of this round, and the ensemble that the client has expected at its beginning.
+    private var addresses: [Endpoint] = []
+    private var ensemble: String?
+    private var hasChangedEnsemble: Bool = false
     private var backoff: Backoff
     /// Nil after the first attempt.
     private var firstWait: Duration?
@@ -51,53 +57,77 @@ struct Rounds {
 
     mutating func next(_ context: inout CallContext) -> Next {
         if case .beforeRound = position {
-            let order = context.memory.order.nextRound(random: context.random)
-            position = .inRound(waiting: order[...], mayReconnect: true)
+            let nodes = context.nodes
+            addresses =
+                settings.onlyNode.map { [$0] }
+                ?? context.memory.order.nextRound(of: nodes, random: context.random)
+                .filter { nodes.mayAsk($0, for: request.target) }
+            ensemble = nodes.ensemble
+            position = .inRound(waiting: addresses[...], mayReconnect: true)
         }
+        if case .cutShort = position { return pause(context) }
         guard case .inRound(var waiting, let mayReconnect) = position else { return .giveUp }
-        guard let index = waiting.popFirst() else { return pause(context) }
+        guard let node = waiting.popFirst() else { return endRound(&context) }
         position = .inRound(waiting: waiting, mayReconnect: mayReconnect)
         let attempted = firstWait.take().map(request.waiting) ?? request
         return .attempt(
             Attempt(
-                attempted, at: index, round: round, cutoff: cutoff, settings: settings,
+                attempted, at: node, round: round, cutoff: cutoff, settings: settings,
                 now: context.now))
     }
 
-    func noteAnswer(_ answer: Answer, at index: Int, _ context: inout CallContext) {
-        context.memory.order.prefer(index)
+    func noteAnswer(_ answer: Answer, at node: Endpoint, _ context: inout CallContext) {
+        context.memory.order.prefer(node)
         // A node without a leader learns of no changes. So do not wait there again.
-        if answer.header("Aviary-Role") == "looking" { context.memory.order.failOver(index) }
+        if answer.header("Aviary-Role") == "looking" { context.memory.order.failOver(node) }
     }
 
     /// - Returns: The failure that ends the rounds; nil if they go on.
-    mutating func noteFailure(_ failure: CallFailure, at index: Int, _ context: inout CallContext)
+    mutating func noteFailure(
+        _ failure: CallFailure, at node: Endpoint, _ context: inout CallContext
+    )
         -> CallFailure?
     {
         guard case .inRound(let waiting, let mayReconnect) = position else {
             preconditionFailure("an attempt has ended outside a round")
         }
         guard failure.error.isTemporary else {
-            if failure.error.code != nil { context.memory.order.prefer(index) }
+            if failure.error.code != nil { context.memory.order.prefer(node) }
             return failure
         }
         if context.isCancelled { return CallFailure(.cancelled) }
         if failure.isOfOldConnection, mayReconnect {
-            position = .inRound(waiting: [index] + waiting, mayReconnect: false)
+            position = .inRound(waiting: [node] + waiting, mayReconnect: false)
         } else {
             // Otherwise a frozen node would use up the time of each short call.
-            context.memory.order.failOver(index)
+            context.memory.order.failOver(node)
         }
+        let isOfOwnNode =
+            failure.contact > .nothing && failure.error.response?.isFromStranger != true
         if request.hasOneAttempt
-            || failure.contact > .nothing && request.isFinal(failure.error, context.now - start)
+            || isOfOwnNode && request.isFinal(failure.error, context.now - start)
         {
             return failure
         }
-        failures.add(failure, at: index)
-        if let lastStart, context.now >= lastStart - .milliseconds(5) {
-            position = .inRound(waiting: [], mayReconnect: false)
+        failures.add(failure, at: node)
+        if isLate(context), case .inRound(let rest, _) = position, !rest.isEmpty {
+            position = .cutShort
         }
-        return failures.certificateError.map(CallFailure.init)
+        return failures.certificateError(of: addresses).map(CallFailure.init)
+    }
+
+    private func isLate(_ context: CallContext) -> Bool {
+        lastStart.map { context.now >= $0 - .milliseconds(5) } ?? false
+    }
+
+    /// If the nodes have refused only the name of the ensemble, they are asked again at once.
+    private mutating func endRound(_ context: inout CallContext) -> Next {
+        if settings.onlyNode == nil { context.nodes.noteFailedRound() }
+        guard context.nodes.ensemble != ensemble, failures.hasMetStranger, !isLate(context),
+            !exchange(&hasChangedEnsemble, with: true)
+        else { return pause(context) }
+        position = .beforeRound
+        return next(&context)
     }
 
     private mutating func pause(_ context: CallContext) -> Next {

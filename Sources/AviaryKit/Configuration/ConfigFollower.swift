@@ -126,7 +126,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
 
     private func localStates() async -> [Result<State, AviaryError>] {
         await withTaskGroup(of: Result<State, AviaryError>.self) { group in
-            for node in client.endpoints.map({ client.pinned($0) }) {
+            for node in client.knownNodes.all.map(client.only) {
                 group.addTask {
                     do throws(AviaryError) {
                         return .success(

@@ -1,33 +1,37 @@
 /// Why each address has failed during one call.
 struct AddressFailures {
-    private let endpoints: [Endpoint]
-    private var latest: [CallFailure?]
+    private var endpoints: [Endpoint]
+    private var latest: [Endpoint: CallFailure] = [:]
     private var contact: CallFailure.Contact = .nothing
     private var lastRefusal: Answer?
     private var lacksLeader: Bool = false
 
     init(_ endpoints: [Endpoint]) {
         self.endpoints = endpoints
-        latest = endpoints.map { _ in nil }
     }
 
     var hasConnected: Bool { contact > .nothing }
 
-    mutating func add(_ failure: CallFailure, at index: Int) {
+    var hasMetStranger: Bool {
+        latest.values.contains { $0.error.response?.isFromStranger == true }
+    }
+
+    mutating func add(_ failure: CallFailure, at node: Endpoint) {
+        if !endpoints.contains(node) { endpoints.append(node) }
         // The last attempt is short, so its silence says less than an earlier answer.
-        if failure.contact != .silence || latest[index]?.contact ?? .nothing <= .silence {
-            latest[index] = failure
+        if failure.contact != .silence || latest[node]?.contact ?? .nothing <= .silence {
+            latest[node] = failure
         }
-        if failure.error.outcome == .notApplied {
+        if failure.error.outcome == .notApplied, failure.error.response?.isFromStranger != true {
             lastRefusal = failure.error.response ?? lastRefusal
         }
         contact = max(contact, failure.contact)
         lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(failure.error.code)
     }
 
-    /// Nil unless the certificate was refused at every address.
-    var certificateError: AviaryError? {
-        guard latest.allSatisfy({ $0?.error.code == "certificate" }) else { return nil }
+    /// Nil unless the certificate was refused at each of these nodes.
+    func certificateError(of nodes: [Endpoint]) -> AviaryError? {
+        guard nodes.allSatisfy({ latest[$0]?.error.code == "certificate" }) else { return nil }
         return AviaryError(.denied, code: "certificate", lines.joined(separator: "\n"))
     }
 
@@ -51,8 +55,6 @@ struct AddressFailures {
     }
 
     private var lines: [String] {
-        zip(endpoints, latest).compactMap { endpoint, failure in
-            failure.map { "\(endpoint): \($0.error)" }
-        }
+        endpoints.compactMap { node in latest[node].map { "\(node): \($0.error)" } }
     }
 }

@@ -1,7 +1,7 @@
 package typealias Endpoint = AviaryEndpoint
 
 /// The address of one node.
-public struct AviaryEndpoint: Equatable, Sendable, CustomStringConvertible {
+public struct AviaryEndpoint: Hashable, Sendable, CustomStringConvertible {
     public let hasTLS: Bool
     /// An IPv6 address has no brackets here.
     public let host: String

@@ -3,7 +3,8 @@ import Foundation
 package typealias Answer = AviaryAnswer
 
 /// Sends one request to one node. It follows no redirect, and repeats nothing. Its answer must have
-/// all header fields: one without `Aviary-Node` counts as the page of a proxy.
+/// all header fields: one without `Aviary-Node` counts as the page of a proxy. With TLS, it must
+/// verify the node's certificate, because the client also asks the members that a node names.
 public protocol AviaryTransport: Sendable {
     /// Ends early if the task is cancelled, or if the node is silent for longer than `patience`.
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async
@@ -64,6 +65,9 @@ public struct AviaryAnswer: Sendable {
 
     /// False for the page of a proxy or of another server. Such a page confirms nothing.
     package var isFromNode: Bool { header("Aviary-Node") != nil }
+
+    /// Whether a node of another ensemble has refused the request.
+    package var isFromStranger: Bool { status == 421 && header("Aviary-Ensemble") != nil }
 
     /// Whether plain HTTP has reached a node's port with TLS.
     var asksForTLS: Bool { status == 400 && body.starts(with: "This port has TLS.".utf8) }

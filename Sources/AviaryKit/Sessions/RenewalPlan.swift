@@ -14,6 +14,7 @@ struct RenewalPlan: Sendable {
     private let timeout: Duration
     /// The next node comes first.
     private var nodes: [Endpoint]
+    private var known: KnownNodes?
     private var lastGood: Endpoint?
     /// The attempts since the last confirmation.
     private var attempts: Int = 0
@@ -21,11 +22,21 @@ struct RenewalPlan: Sendable {
     private var failures: Int = 0
     private var backoff: Backoff = Backoff()
 
-    init(_ nodes: [Endpoint], openedAt opener: Endpoint?, timeout: Duration) {
+    init(
+        _ nodes: [Endpoint], of known: KnownNodes? = nil, openedAt opener: Endpoint?,
+        timeout: Duration
+    ) {
         precondition(!nodes.isEmpty)
+        self.known = known
         self.nodes = nodes
         self.timeout = timeout
         confirmed(by: opener ?? nodes[0])
+    }
+
+    /// Takes the members into account that the client knows now.
+    mutating func follow(_ new: KnownNodes) {
+        if known?.tag != new.tag { nodes = new.arranged(nodes) }
+        known = new
     }
 
     /// `age` is the time since the last confirmed renewal was sent.
@@ -44,7 +55,9 @@ struct RenewalPlan: Sendable {
 
     mutating func confirmed(by node: Endpoint) {
         nodes.removeAll { $0 == node }
-        nodes.insert(node, at: min(1, nodes.count))
+        // A learned node takes no turns with a configured one.
+        let isNextWorse = nodes.first.flatMap { known?.isWorse($0, than: node) } ?? false
+        nodes.insert(node, at: isNextWorse ? 0 : min(1, nodes.count))
         lastGood = node
         attempts = 0
         failures = 0

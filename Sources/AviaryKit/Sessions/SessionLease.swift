@@ -53,8 +53,10 @@ final class SessionLease: Sendable {
         token = opened.token
         self.timeout = .milliseconds(opened.timeoutMs)
         requestedTimeout = timeout
+        // In this order, the plan notices a list that changes in between.
+        let known = client.knownNodes
         let plan = RenewalPlan(
-            client.spreadEndpoints, openedAt: answer.endpoint, timeout: self.timeout)
+            client.spreadEndpoints, of: known, openedAt: answer.endpoint, timeout: self.timeout)
         state = Mutex(State(renewedAt: sentAt, plan: plan))
         if self.timeout < timeout {
             client.report(
@@ -106,7 +108,11 @@ final class SessionLease: Sendable {
                     _ = await pause(timeout / 6 - age)
                     continue
                 }
-                let attempt = state.withLock { $0.plan.next(age: age) }
+                let known = client.knownNodes
+                let attempt = state.withLock { state in
+                    state.plan.follow(known)
+                    return state.plan.next(age: age)
+                }
                 let silence = Task { await pause(attempt.headStart) }
                 attempts.addTask {
                     await self.attemptRenewal(attempt)
@@ -125,7 +131,7 @@ final class SessionLease: Sendable {
         request.patience = attempt.attemptTimeout
         let sentAt = ContinuousClock.now
         do {
-            _ = try await client.pinned(attempt.node).send(request, within: .zero)
+            _ = try await client.only(attempt.node).send(request, within: .zero)
             state.withLock { state in
                 state.renewedAt = max(state.renewedAt, sentAt)
                 state.plan.confirmed(by: attempt.node)

@@ -46,8 +46,9 @@ struct StatusCommand: AdministrativeCommand {
         if !cluster[all: "advice"].isEmpty || !others.isEmpty { Foundation.exit(1) }
     }
 
-    /// A login keeps its list of nodes, and stops working when the last of them is replaced.
+    /// Without TLS, a context learns no members, and stops working when the last of them is replaced.
     private func reportMissingMembers(of cluster: JSONValue, _ client: EnsembleClient) {
+        guard !client.endpoints.contains(where: \.hasTLS) else { return }
         let members = cluster[all: "members"].compactMap {
             $0["addresses"]?["url"]?.string.flatMap { Endpoint($0) }
         }
@@ -63,7 +64,7 @@ struct StatusCommand: AdministrativeCommand {
 
     /// A member that has begun an ensemble of its own knows nothing of the others, and looks healthy.
     private func endpoints(outside cluster: JSONValue, _ client: EnsembleClient) async -> [String] {
-        guard client.endpoints.count > cluster[all: "members"].count,
+        guard client.hasMetStranger || client.endpoints.count > cluster[all: "members"].count,
             let name = cluster["name"]?.string
         else { return [] }
         var found: [String] = []

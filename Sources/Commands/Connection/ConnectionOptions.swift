@@ -117,7 +117,7 @@ package struct ConnectionOptions: ParsableArguments {
     func client() throws(AviaryError) -> EnsembleClient {
         try checkVariables()
         return try effectiveConnection().client(
-            timeout: timeout?.value,
+            timeout: timeout?.value, isSaved: contextOfNodes != nil,
             keepsOrder: keepOrder || environment("AVIARY_KEEP_ORDER") == "1")
     }
 
@@ -128,7 +128,7 @@ package struct ConnectionOptions: ParsableArguments {
         try checkVariables()
         var connection = try effectiveConnection()
         connection.token = try statedOrSavedConnection().token
-        return try connection.relaySettings(timeout: timeout?.value)
+        return try connection.relaySettings(timeout: timeout?.value, isSaved: contextOfNodes != nil)
     }
 
     /// See `AdministrativeCommand`.
@@ -136,7 +136,7 @@ package struct ConnectionOptions: ParsableArguments {
         try checkVariables()
         reportDefaultContext()
         return try effectiveConnection(anyService: true).client(
-            timeout: timeout?.value, warningDays: 30)
+            timeout: timeout?.value, isSaved: contextOfNodes != nil, warningDays: 30)
     }
 
     /// What a child process gets of a login that the user has saved.
@@ -151,6 +151,11 @@ package struct ConnectionOptions: ParsableArguments {
     /// the environment stays.
     func childVariables(lending: Lending = .file) throws(AviaryError) -> [String: String] {
         var used = try effectiveConnection()
+        if contextOfNodes != nil, case let known = try used.knownNodes(isSaved: true).all,
+            known != (try used.nodes())
+        {
+            used.endpoints = known.map(\.description).joined(separator: ",")
+        }
         if lending == .nothing {
             if used.token != Self.exported.token { used.token = token }
             if used.user != Self.exported.user { used.user = user }

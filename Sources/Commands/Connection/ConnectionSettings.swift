@@ -80,32 +80,42 @@ extension ConnectionSettings {
         try Endpoint.parseList(endpoints ?? "127.0.0.1", prefersTLS: cacert != nil || cert != nil)
     }
 
+    /// `isSaved` says that these are the nodes of a context, which remembers the members.
+    func knownNodes(isSaved: Bool) throws(AviaryError) -> KnownNodes {
+        KnownNodes(
+            try nodes(), isVerified: true, list: isSaved ? SavedMemberList(of: self)?.read() : nil)
+    }
+
     /// Warns if the user's certificate ends within `warningDays`, or has ended.
-    func client(timeout: Duration?, keepsOrder: Bool = false, warningDays: Int = 0)
-        throws(AviaryError) -> EnsembleClient
-    {
+    func client(
+        timeout: Duration?, isSaved: Bool = false, keepsOrder: Bool = false, warningDays: Int = 0
+    ) throws(AviaryError) -> EnsembleClient {
         EnsembleClient(
-            try clientSettings(timeout: timeout, keepsOrder: keepsOrder, warningDays: warningDays))
+            try clientSettings(
+                timeout: timeout, isSaved: isSaved, keepsOrder: keepsOrder, warningDays: warningDays
+            ))
     }
 
     /// The settings of two clients that pass on the requests of other programs: one with these
     /// credentials, and one without any. The first is nil if there are no credentials.
-    package func relaySettings(timeout: Duration?) throws(AviaryError)
+    package func relaySettings(timeout: Duration?, isSaved: Bool) throws(AviaryError)
         -> (login: ClientSettings?, anonymous: ClientSettings)
     {
         // A certificate alone implies TLS, so the addresses get their schemes.
         let urls = try nodes().map { "\($0)" }.joined(separator: ",")
-        let anonymous = ConnectionSettings(endpoints: urls, cacert: cacert)
         let hasLogin = token != nil || user != nil || cert != nil
-        return (
-            hasLogin
-                ? try clientSettings(timeout: timeout, warningDays: 30, isForRelay: true) : nil,
-            try anonymous.clientSettings(timeout: timeout, isForRelay: true)
-        )
+        let own = try clientSettings(
+            timeout: timeout, isSaved: isSaved, warningDays: 30, isForRelay: true)
+        guard hasLogin else { return (nil, own) }
+        var anonymous = try ConnectionSettings(endpoints: urls, cacert: cacert)
+            .clientSettings(timeout: timeout, isSaved: false, isForRelay: true)
+        anonymous.nodes = own.nodes
+        return (own, anonymous)
     }
 
     private func clientSettings(
-        timeout: Duration?, keepsOrder: Bool = false, warningDays: Int = 0, isForRelay: Bool = false
+        timeout: Duration?, isSaved: Bool, keepsOrder: Bool = false, warningDays: Int = 0,
+        isForRelay: Bool = false
     ) throws(AviaryError) -> ClientSettings {
         let nodes = try nodes()
         let settings = TLSContext.Settings(
@@ -125,11 +135,15 @@ extension ConnectionSettings {
                 """)
         }
         let secret = try token.map(readToken)
-        return ClientSettings(
+        var client = ClientSettings(
             nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
             transport: SocketTransport(tls: tls, maxIdle: isForRelay ? 512 : 8), timeout: timeout,
             keepsOrder: keepsOrder, wording: isForRelay ? nil : CommandErrorWording(),
             report: printNotice)
+        client.nodes = SharedNodes(try knownNodes(isSaved: isSaved)) {
+            if isSaved { SavedMemberList(of: self)?.save($0) }
+        }
+        return client
     }
 
     /// A client that other members accept as this machine's member; nil without `memberFile`.

@@ -53,7 +53,9 @@ struct Contexts: Codable, Equatable {
             return stated.overriding(saved: try saved.context(current))
         }
         let context = try load().context(name)
-        let (chosen, known) = (flags.overriding(saved: context), try context.nodes())
+        let (chosen, known) = (
+            flags.overriding(saved: context), try context.knownNodes(isSaved: true).all
+        )
         if let other = try chosen.nodes().first(where: { !known.contains($0) }) {
             throw AviaryError(.usage, "\(other) is no node of the context '\(name)'")
         }
@@ -63,7 +65,7 @@ struct Contexts: Codable, Equatable {
 
 extension Contexts {
     /// Nil for a user without a home.
-    private static var folder: String? {
+    static var folder: String? {
         (environment("XDG_CONFIG_HOME") ?? environment("HOME").map { $0 + "/.config" }).map {
             $0 + "/aviary"
         }

@@ -40,12 +40,14 @@ struct LoginCommand: AsyncParsableCommand {
         if !code.authorities.isEmpty {
             new.cacert = try Contexts.save(authorities: code.authorities.flatMap(PEM.text))
         }
-        let me = try await new.client(timeout: nil).send(Request(.GET, "/v1/whoami")).json()
+        let client = try new.client(timeout: nil)
+        let me = try await client.send(Request(.GET, "/v1/whoami")).json()
         var isDefault = false
         try Contexts.change { saved throws(AviaryError) in
             try saved.logIn(new, as: name, isNamedByUser: context != nil)
             isDefault = saved.current == name
         }
+        if let list = client.knownNodes.list { SavedMemberList(of: new)?.save(list) }
         output(
             line:
                 "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(nodes)."

@@ -96,8 +96,8 @@ struct DocumentFeed: Sendable {
         -> DocumentState?
     {
         var local: DocumentState?
-        let reads = client.endpoints.map { node in
-            Task { await localState(of: client.pinned(node)) }
+        let reads = client.knownNodes.all.map { node in
+            Task { await localState(of: client.only(node)) }
         }
         for read in reads {
             if let state = try await read.value.get(), state.zxid > local?.zxid ?? "" {
