@@ -46,6 +46,11 @@ public final class AviarySession: Sendable {
     /// Ends the session, and so deletes its ephemerals and releases its locks.
     package func close() async { if !isPassedOn { await lease.close() } }
 
+    /// For a process that is about to end. It waits if `close` has met an outage.
+    package func finishClosing(within limit: Duration) async {
+        await lease.finishClosing(within: limit)
+    }
+
     /// Lets the session expire, unless it is closed first.
     func stopRenewing() {
         forbidReuse()

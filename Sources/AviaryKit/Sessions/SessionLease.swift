@@ -14,7 +14,12 @@ final class SessionLease: Sendable {
         var plan: RenewalPlan
         var renewal: Task<Void, Never>?
         var ending: AviaryError?
+        /// Goes on closing the session during an outage.
+        var lateClosing: Task<Void, Never>?
     }
+
+    /// A new leader gives each session its whole timeout again, so no outage is sure to end one.
+    private static let maxLateClosing: Duration = .seconds(3_600)
 
     let id: String
     /// The timeout that the node has granted.
@@ -146,7 +151,8 @@ final class SessionLease: Sendable {
         }
     }
 
-    /// Ends the session, and so deletes its ephemerals and releases its locks.
+    /// Ends the session, and so deletes its ephemerals and releases its locks. If no node confirms that
+    /// within the limit, it goes on in the background. The work under the locks must have stopped.
     func close(within limit: Duration = EnsembleClient.allowance) async {
         let renewal = state.withLock { state in
             state.ending = state.ending ?? .sessionClosed
@@ -155,17 +161,34 @@ final class SessionLease: Sendable {
         guard let renewal else { return }
         renewal.cancel()
         // A cancelled task can send nothing.
-        await Task { await self.delete(within: limit) }.value
+        guard let error = await Task(operation: { await self.delete(within: limit) }).value else {
+            return
+        }
+        client.report(
+            "the session could not be closed; it expires after \(timeout.components.seconds) s")
+        guard error.kind == .unavailable else { return }
+        state.withLock {
+            $0.lateClosing = Task { _ = await self.delete(within: Self.maxLateClosing) }
+        }
     }
 
-    private func delete(within limit: Duration) async {
+    /// Waits for a `close` that goes on in the background, and ends it after the limit.
+    func finishClosing(within limit: Duration) async {
+        guard let closing = state.withLock({ $0.lateClosing }) else { return }
+        let timer = Task { if await pause(limit) { closing.cancel() } }
+        await closing.value
+        timer.cancel()
+    }
+
+    /// Nil if the session has ended.
+    private func delete(within limit: Duration) async -> AviaryError? {
         var request = own(Request(.DELETE, "/v1/sessions/\(id)")).repeatable()
-        request.patience = .seconds(1)
+        (request.patience, request.backoff.maxPause) = (.seconds(1), .seconds(1))
         do {
             _ = try await client.send(request.ending(at: .now + limit), within: limit)
-        } catch  where error.code != "session-expired" {
-            client.report(
-                "the session could not be closed; it expires after \(timeout.components.seconds) s")
-        } catch {}
+            return nil
+        } catch {
+            return error.code == "session-expired" ? nil : error
+        }
     }
 }

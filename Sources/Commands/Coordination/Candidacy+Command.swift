@@ -30,7 +30,14 @@ extension Candidacy {
             var variables = try connection.childVariables()
             variables["AVIARY_FENCE"] = lock.fence
             variables["AVIARY_LOCK_ZXID"] = lock.zxid
-            return try await supervise(supervisor.start(options.command, variables), lock)
+            let child = try supervisor.start(options.command, variables)
+            do throws(AviaryError) {
+                return try await supervise(child, lock)
+            } catch {
+                // After an outage, the next holder would wait for the whole timeout of this session.
+                supervisor.linger { await lock.session.finishClosing(within: .seconds(30)) }
+                throw error
+            }
         }
     }
 

@@ -9,6 +9,9 @@ final class Supervisor: Sendable {
         var child: ChildProcess?
         var cleanUp: (@Sendable () async -> Void)?
         var prepareStop: (@Sendable () async -> Void)?
+        var linger: (@Sendable () async -> Void)?
+        /// The exit status, while the process lingers.
+        var lingeringStatus: Int32?
         var isEnding = false
         var received: Set<Int32> = []
 
@@ -34,6 +37,11 @@ final class Supervisor: Sendable {
     /// Sets the action that gives up whatever this process holds in the ensemble.
     func beforeExit(_ cleanUp: @escaping @Sendable () async -> Void) {
         state.withLock { $0.cleanUp = cleanUp }
+    }
+
+    /// Sets an action that runs after the one of `beforeExit`, and that a signal cuts short.
+    func linger(_ action: @escaping @Sendable () async -> Void) {
+        state.withLock { $0.linger = action }
     }
 
     /// Sets the action that runs once, before the command gets SIGTERM or SIGINT.
@@ -81,6 +89,9 @@ final class Supervisor: Sendable {
     private func handleSignal(_ number: Int32) async {
         let (action, child) = state.withLock { state -> (SignalPolicy.Action, ChildProcess?) in
             state.received.insert(number)
+            if let status = state.lingeringStatus, SignalPolicy.endings.contains(number) {
+                exit(status)
+            }
             if state.isEnding { return (.ignore, nil) }
             let action = policy.action(for: number, hasProgram: state.child != nil)
             state.isEnding = action == .end
@@ -100,6 +111,11 @@ final class Supervisor: Sendable {
 
     private func end(_ status: Int32) async {
         await state.withLock { $0.cleanUp }?()
+        let linger = state.withLock { state in
+            if !state.wasAskedToEnd, state.linger != nil { state.lingeringStatus = status }
+            return state.wasAskedToEnd ? nil : state.linger
+        }
+        await linger?()
         // A shell stops its script after Ctrl-C only if the signal has ended the command.
         // And systemd counts an end by SIGTERM as clean, but not the status 143.
         let raised: [Int32] =
