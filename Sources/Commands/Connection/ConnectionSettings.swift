@@ -137,7 +137,7 @@ extension ConnectionSettings {
         let secret = try token.map(readToken)
         var client = ClientSettings(
             nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
-            transport: SocketTransport(tls: tls, maxIdle: isForRelay ? 512 : 8), timeout: timeout,
+            transport: SocketTransport(tls: tls), timeout: timeout,
             keepsOrder: keepsOrder, wording: isForRelay ? nil : CommandErrorWording(),
             report: printNotice)
         client.nodes = SharedNodes(try knownNodes(isSaved: isSaved)) {

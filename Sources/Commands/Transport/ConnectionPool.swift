@@ -15,14 +15,19 @@ final class ConnectionPool: Sendable {
 
     /// Many proxies drop an idle connection after 60 s, and a node does after 75 s.
     private static let maxIdleTime: Duration = .seconds(50)
+    /// A connection that has answered so recently is hardly about to be closed.
+    private static let freshTime: Duration = .seconds(1)
+    /// For how long the connections of a burst stay.
+    private static let surplusTime: Duration = .seconds(2)
 
     private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     private let capacity: Int
     private let serverName: String?
     /// The newest comes last.
     private let idle: Mutex<[Idle]> = Mutex([])
+    private let isSweepScheduled: Atomic<Bool> = Atomic(false)
 
-    /// `capacity` limits the idle connections. `serverName` replaces the host in TLS handshakes.
+    /// `capacity` limits the connections that stay idle for longer than a moment. `serverName` replaces the host in TLS handshakes.
     init(capacity: Int, serverName: String? = nil) {
         self.capacity = capacity
         self.serverName = serverName
@@ -48,9 +53,12 @@ final class ConnectionPool: Sendable {
             }
         }
         loop.execute { [self] in
-            // An old connection may just be closing, and the outcome would then be unknown.
-            if request.isRepeatable, request.file == nil, let channel = takeIdle(endpoint) {
-                return begin(on: channel, isOld: true)
+            if request.file == nil, let (channel, _, since) = takeIdle(endpoint) {
+                if request.isRepeatable || .now - since < Self.freshTime {
+                    return begin(on: channel, isOld: true)
+                }
+                // It may just be closing, and the outcome would then be unknown. A new one replaces it.
+                channel.close(promise: nil)
             }
             connect(
                 to: endpoint, tls, within: TimeAmount(min(attemptTimeout, .seconds(3))), outcome
@@ -67,19 +75,34 @@ final class ConnectionPool: Sendable {
         }
     }
 
-    private func takeIdle(_ endpoint: Endpoint) -> (any Channel)? {
+    private func takeIdle(_ endpoint: Endpoint) -> Idle? {
         closeIdle { !$0.channel.isActive || .now - $0.since > Self.maxIdleTime }
         return idle.withLock { idle in
-            idle.lastIndex { $0.endpoint == endpoint }.map { idle.remove(at: $0).channel }
+            idle.lastIndex { $0.endpoint == endpoint }.map { idle.remove(at: $0) }
         }
     }
 
     private func returnToPool(_ channel: any Channel, to endpoint: Endpoint) {
-        let oldest = idle.withLock { idle in
-            idle.append((channel, endpoint, .now))
-            return idle.count > capacity ? idle.removeFirst().channel : nil
+        guard capacity > 0 else { return channel.close(promise: nil) }
+        idle.withLock { $0.append((channel, endpoint, .now)) }
+        scheduleSweep()
+    }
+
+    private func scheduleSweep() {
+        guard idle.withLock({ $0.count > capacity }),
+            !isSweepScheduled.exchange(true, ordering: .relaxed)
+        else { return }
+        loop.scheduleTask(in: TimeAmount(Self.surplusTime / 2)) { [weak self] in self?.sweep() }
+    }
+
+    private func sweep() {
+        idle.withLock { idle in
+            let surplus = idle.dropLast(capacity).prefix { .now - $0.since > Self.surplusTime }
+            for connection in surplus { connection.channel.close(promise: nil) }
+            idle.removeFirst(surplus.count)
         }
-        oldest?.close(promise: nil)
+        isSweepScheduled.store(false, ordering: .relaxed)
+        scheduleSweep()
     }
 
     private func closeIdle(where isUseless: (Idle) -> Bool) {

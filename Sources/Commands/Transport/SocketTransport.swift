@@ -14,12 +14,11 @@ struct SocketTransport: AviaryTransport {
     ///   - checksServer: False only for a request without secrets, whose answer is checked in
     ///     another way.
     ///   - serverName: The name to ask for in the handshake; nil for the endpoint's host.
-    ///   - maxIdle: How many idle connections are kept.
-    init(tls: TLSContext?, checksServer: Bool = true, serverName: String? = nil, maxIdle: Int = 8) {
+    init(tls: TLSContext?, checksServer: Bool = true, serverName: String? = nil) {
         self.tls = tls
         self.checksServer = checksServer
-        pool = ConnectionPool(capacity: maxIdle, serverName: serverName)
-        renewalPool = ConnectionPool(capacity: maxIdle / 2, serverName: serverName)
+        pool = ConnectionPool(capacity: 6, serverName: serverName)
+        renewalPool = ConnectionPool(capacity: 3, serverName: serverName)
     }
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
