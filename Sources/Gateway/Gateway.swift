@@ -145,15 +145,8 @@ package final class Gateway: HTTPHandler {
                         problem: error))
             }
         }
-        // These requests need no body, or no role.
-        if [.get, .head, .options].contains(head.method) || traits.contains(.open) {
-            return .accept(limit: 4 << 10)
-        }
-        if traits.contains(.document) { return .accept(limit: DocumentWrites.maxBodyBytes) }
-        let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
-        let extra = context.options.extraBytes
         return .accept(
-            limit: isJSON ? ZnodeBody.maxJSONBytes + 2 * extra : ZnodeSize.maxBytes + extra)
+            limit: Resource.bodyLimit(for: head, traits, extraBytes: context.options.extraBytes))
     }
 
     package func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {

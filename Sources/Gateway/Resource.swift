@@ -29,7 +29,11 @@ package final class Resource: Sendable {
 
     /// The value of `Allow`.
     func allowHeader(_ target: PathParameter) -> String {
-        let names = operations.filter { $0.applies(to: target) }.map {
+        Self.allowHeader(operations.filter { $0.applies(to: target) })
+    }
+
+    static func allowHeader(_ operations: [Operation]) -> String {
+        let names = operations.map {
             $0.method == .get ? "GET, HEAD" : $0.method.rawValue
         }
         return (names + ["OPTIONS"]).joined(separator: ", ")
@@ -46,6 +50,17 @@ package final class Resource: Sendable {
         let slash = UInt8(ascii: "/")
         let hasLastSlash = address.last == slash && address.dropLast().last != slash
         return hasLastSlash ? find(.init(rebasing: address.dropLast())) : nil
+    }
+
+    /// The largest body of a request that is no upload.
+    static func bodyLimit(for head: HTTPRequestHead, _ traits: Traits, extraBytes: Int) -> Int {
+        // These requests need no body, or no role.
+        if [.get, .head, .options].contains(head.method) || traits.contains(.open) {
+            return 4 << 10
+        }
+        if traits.contains(.document) { return DocumentWrites.maxBodyBytes }
+        let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
+        return isJSON ? ZnodeBody.maxJSONBytes + 2 * extraBytes : ZnodeSize.maxBytes + extraBytes
     }
 
     /// The traits of the operation that a request asks for; none if there is no such operation.

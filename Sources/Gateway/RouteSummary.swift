@@ -1,4 +1,5 @@
 package import HTTPServer
+import Jute
 
 /// What a program that passes a request on must know about its operation.
 package struct RouteSummary: Sendable {
@@ -36,5 +37,21 @@ package struct RouteSummary: Sendable {
             ? try? WaitPreference.parse(
                 headers: head.headers, query: Query(head.rawQuery), maximum: .seconds(86_400))
             : nil
+    }
+}
+
+extension RouteSummary {
+    /// The largest body that a node with any settings accepts, unless it is an upload.
+    package static func bodyLimit(for head: HTTPRequestHead) -> Int {
+        Resource.bodyLimit(
+            for: head, Resource.traits(of: head),
+            extraBytes: juteBufferBytes.upperBound - juteBufferBytes.lowerBound)
+    }
+
+    /// The value of `Allow`; nil for an unknown route.
+    package static func allowedMethods(for head: HTTPRequestHead) -> String? {
+        head.withRawPath(Resource.find).map {
+            Resource.allowHeader(Resource.all[$0.place].operations)
+        }
     }
 }

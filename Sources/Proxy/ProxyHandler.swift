@@ -7,8 +7,8 @@ import Synchronization
 
 /// Applies the proxy's rules to each request of its port, and starts a task that passes it on.
 final class ProxyHandler: HTTPHandler {
-    /// More than a node accepts, except in an import.
-    private static let maxBodyBytes: Int = 64 << 20
+    /// The import of another user stays in memory.
+    private static let maxForeignImportBytes: Int = 4 << 20
 
     private let relay: Relay
     private let lending: LendingRule
@@ -31,12 +31,18 @@ final class ProxyHandler: HTTPHandler {
         } catch {
             return .refuse(error.response())
         }
-        guard route.uploads else { return .accept(limit: Self.maxBodyBytes) }
+        guard route.uploads else { return .accept(limit: RouteSummary.bodyLimit(for: head)) }
         // A stranger must not fill the disk of the proxy's user.
-        if let reason = lending.reasonToWithhold(from: head), reason != .noLogin,
-            let explanation = reason.explanation
-        {
-            return .refuse(Problem(.unauthenticated, explanation).response())
+        if let doubt = lending.doubt(about: head) {
+            if lending.reasonToWithhold(from: head) == doubt {
+                return .refuse(Problem(.unauthenticated, doubt.explanation).response())
+            }
+            guard head.contentLength ?? 0 <= Self.maxForeignImportBytes else {
+                let detail =
+                    "The proxy keeps an import of more than 4 MiB only for its own Unix user. Send it to a node."
+                return .refuse(Problem(.tooLarge, detail).response())
+            }
+            return .accept(limit: Self.maxForeignImportBytes)
         }
         do {
             return .receive(try SpooledBody(), limit: GatewayOptions.usualImportBytes)

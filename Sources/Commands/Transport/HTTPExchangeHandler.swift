@@ -16,6 +16,10 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     /// The state in which an exchange leaves its connection.
     enum Ending { case reusable, spent, broken, streaming }
 
+    /// A node that refuses a larger body closes the connection, and its answer can get lost with it. So
+    /// the node is asked first.
+    private static let maxUnannouncedBytes: Int = 1 << 20
+
     private let request: Request
     private let endpoint: Endpoint
     private let outcome: EventLoopPromise<Outcome>
@@ -70,14 +74,13 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         }
         switch request.file {
         case nil:
-            let bytes = request.body
-            stage = .sent
-            head.headers.add(name: "Content-Length", value: "\(bytes.count)")
-            context.write(wrapOutboundOut(.head(head)), promise: nil)
-            context.write(wrapOutboundOut(.body(.byteBuffer(.init(bytes: bytes)))), promise: nil)
-            context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
-                self.isFullySent = true
+            head.headers.add(name: "Content-Length", value: "\(request.body.count)")
+            guard request.body.count > Self.maxUnannouncedBytes else {
+                context.write(wrapOutboundOut(.head(head)), promise: nil)
+                return sendBody(context)
             }
+            head.headers.add(name: "Expect", value: "100-continue")
+            context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
         case (_, let size, _)?:
             // The file is read only when the node accepts it. Until then, another node can be
             // asked.
@@ -87,8 +90,16 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         }
     }
 
+    private func sendBody(_ context: ChannelHandlerContext) {
+        guard exchange(&stage, with: .sent) == .connecting else { return }
+        context.write(wrapOutboundOut(.body(.byteBuffer(.init(bytes: request.body)))), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
+            self.isFullySent = true
+        }
+    }
+
     private func sendNextPiece(_ context: ChannelHandlerContext) {
-        guard let (descriptor, _, onSent) = request.file else { return }
+        guard let (descriptor, _, onSent) = request.file else { return sendBody(context) }
         stage = .transferring
         var piece = [UInt8](repeating: 0, count: 256 << 10)
         let count = Glibc.read(descriptor, &piece, piece.count)
@@ -146,7 +157,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // With TLS 1.3, a node refuses the client's certificate only after the client's handshake.
         let failure = Failure(error)
-        if failure.stage == .refusedCertificate, stage == .sent { stage = failure.stage }
+        if failure.stage == .refusedCertificate, stage != .transferring { stage = failure.stage }
         fail(failure.reason, isClosed: true)
     }
 
