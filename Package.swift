@@ -238,7 +238,8 @@ let package = Package(
         .target(
             name: "Proxy",
             dependencies: [
-                "APITypes", "AviaryKit", "Commands", "Gateway", "HTTPServer", "Jute", "Text",
+                "APITypes", "AviaryKit", "Commands", "Gateway", "HTTPServer", "JSON", "Jute", "TLS",
+                "Text",
                 arguments,
             ], swiftSettings: strict),
         // What the operator has configured.

@@ -111,6 +111,9 @@ public final class EnsembleClient: Sendable {
     /// Hears of trouble that the client deals with by itself.
     var report: @Sendable (String) -> Void { settings.report }
 
+    /// The file from which the token is read again.
+    package var tokenPath: String? { settings.tokenFile?.changingPath }
+
     var hasTokenFile: Bool { settings.tokenFile?.reading.canChange == true }
 
     /// The nodes in a random order, unless the client keeps the given one.

@@ -45,7 +45,11 @@ struct Forwarding: Sendable {
         guard OriginCheck.isLoopback(head.headers["Host"]) else {
             throw Problem(.misdirected, "The proxy accepts only 127.0.0.1 or localhost in Host.")
         }
-        if head.method == .other { throw Problem(.methodNotAllowed) }
+        if head.method == .other {
+            var problem = Problem(.methodNotAllowed)
+            problem.allow = RouteSummary.allowedMethods(for: head) ?? "OPTIONS"
+            throw problem
+        }
         // The proxy does not say which node it asks.
         if KnownNodes.routesOfOneNode.contains(where: route.address.hasPrefix) {
             let urls = members().map { "\($0)" }.joined(separator: ", ")

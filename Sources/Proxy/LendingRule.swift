@@ -7,10 +7,11 @@ struct LendingRule: Sendable {
     enum Reason: Equatable {
         case ownCredentials, noLogin, unknownUser, otherUser, forwarded, foreignPage
 
-        /// Is added to a node's 401. Nil if the login has nothing to do with that refusal.
-        var explanation: String? {
+        /// Is added to a node's 401.
+        var explanation: String {
             switch self {
-            case .ownCredentials: nil
+            case .ownCredentials:
+                "The proxy has not lent its login, because the request has its own header Authorization."
             case .noLogin: "The proxy has no login. Run `aviary login`, and start the proxy again."
             case .unknownUser:
                 "The proxy lends its login only to its own Unix user, and cannot tell whose connection this is."

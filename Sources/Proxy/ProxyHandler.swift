@@ -9,6 +9,8 @@ import Synchronization
 final class ProxyHandler: HTTPHandler {
     /// The import of another user stays in memory.
     private static let maxForeignImportBytes: Int = 4 << 20
+    /// For how long a request goes on, even if its client seems to have left.
+    private static let leastTime: Duration = .milliseconds(500)
 
     private let relay: Relay
     private let lending: LendingRule
@@ -77,7 +79,11 @@ final class ProxyHandler: HTTPHandler {
             await relay.pass(request, forwarding, withheld: withheld, to: exchange)
             if isWrite { writes.withLock { $0.count -= 1 } }
         }
-        exchange.onGone { task.cancel() }
+        // A client that has closed only its sending side, as `nc -N` does, still reads the answer.
+        let earliestEnd = ContinuousClock.now + Self.leastTime
+        exchange.onGone {
+            Task { if await pause(max(.zero, earliestEnd - .now)) { task.cancel() } }
+        }
         return nil
     }
 

@@ -10,6 +10,7 @@ final class Relay: Sendable {
     /// Nil if the proxy has no login.
     let login: EnsembleClient?
     let anonymous: EnsembleClient
+    private let tokenPath: String?
 
     init(login: ClientSettings?, anonymous: ClientSettings) {
         // A port may demand the login's certificate, even for a probe.
@@ -22,6 +23,7 @@ final class Relay: Sendable {
         self.watch = watch
         self.login = login.map(watched)
         self.anonymous = watched(anonymous)
+        tokenPath = self.login?.tokenPath
     }
 
     /// Answers through `exchange`. Cancelling the task closes the connection to the node.
@@ -29,7 +31,9 @@ final class Relay: Sendable {
         _ incoming: HTTPRequest, _ forwarding: Forwarding, withheld: LendingRule.Reason?,
         to exchange: HTTPExchange
     ) async {
-        let translation = Translation(manner: forwarding.manner, withheld: withheld)
+        let translation = Translation(
+            manner: forwarding.manner, withheld: withheld, tokenPath: tokenPath,
+            isHead: incoming.method == .head)
         var request = forwarding.request.with(body: incoming.body)
         if let spool = incoming.receiver as? SpooledBody {
             switch await spool.finish() {
@@ -49,14 +53,15 @@ final class Relay: Sendable {
             where error.response?.status == 401 && withheld == nil && forwarding.worksWithoutLogin
         {
             return await pass(incoming, forwarding, withheld: .noLogin, to: exchange)
+        } catch  where Task.isCancelled && error.outcome == .notApplied && exchange.hasPeerFinished
+        {
+            exchange.respond(Problem(.abandoned).response())
+            return
         } catch {
             exchange.respond(translation.response(to: error, for: incoming.head))
             return
         }
-        // The answer to HEAD has the length of a body that nobody sends.
-        let length = answer.header("Content-Length").flatMap { Int($0) }
-        let isStreamed = answer.stream != nil || incoming.method == .head && answer.status == 200
-        let stream = isStreamed ? HTTPBodyStream(lengthBytes: length) : nil
+        let stream = answer.stream.map { _ in HTTPBodyStream(lengthBytes: answer.contentLength) }
         // A server that stops would end the body as if it were complete.
         stream?.onStopping { [weak stream] in stream?.abort() }
         exchange.respond(translation.response(to: answer, stream: stream))

@@ -1,7 +1,10 @@
 import APITypes
 import AviaryKit
+import Foundation
 import Gateway
 import HTTPServer
+import JSON
+import TLS
 
 /// Makes the client's response from the result of a call.
 struct Translation {
@@ -11,12 +14,12 @@ struct Translation {
         "transfer-encoding",
     ]
 
-    private static let refusedLogin: String? =
-        "The proxy's login is refused. Log in again, and then start the proxy again."
-
     let manner: Forwarding.Manner
     /// Why the request did not have the login; nil if it had.
     let withheld: LendingRule.Reason?
+    /// The file of the login's token.
+    var tokenPath: String?
+    var isHead: Bool = false
 
     private var hasProxysKey: Bool { if case .newKey = manner { true } else { false } }
 
@@ -33,6 +36,13 @@ struct Translation {
     func response(to error: AviaryError) -> HTTPResponse {
         if let refusal = error.response, isWholeTruth(error) { return response(to: refusal) }
         let detail = "Through the proxy: " + error.description.replacing("\n ", with: "")
+        if error.code == "certificate", let withheld,
+            error.description.contains(TLSError.refusalByPeer)
+        {
+            return Problem(
+                .unauthenticated, "The nodes require a certificate. " + withheld.explanation
+            ).response()
+        }
         if error.kind == .usage { return Problem(.badRequest, detail).response() }
         // The call has ended although another node may work.
         if error.isTemporary, manner == .read {
@@ -70,9 +80,11 @@ struct Translation {
         }
         // The dashboard recognizes the proxy by this header.
         headers.add("Via", "1.1 aviary-proxy")
+        // The answer to HEAD has the length of a body that nobody sends.
+        let hasLength = isHead && answer.status != 204 && answer.status != 304
         var response = HTTPResponse(
-            status: answer.status, headers: headers, body: explainedBody(of: answer), stream: stream
-        )
+            status: answer.status, headers: headers, body: explainedBody(of: answer),
+            stream: stream ?? (hasLength ? HTTPBodyStream(lengthBytes: answer.contentLength) : nil))
         response.isRepeatable = manner == .read
         return response
     }
@@ -80,11 +92,23 @@ struct Translation {
     /// A node cannot know why a request lacks the login.
     private func explainedBody(of answer: Answer) -> [UInt8] {
         let key = Array(#""detail":""#.utf8)
-        guard answer.status == 401,
-            let explanation = withheld.map(\.explanation) ?? Self.refusedLogin,
-            let place = answer.body.firstRange(of: key)?.upperBound
-        else { return answer.body }
-        assert(!explanation.contains("\""), "the explanation is not escaped")
-        return answer.body[..<place] + Array((explanation + " ").utf8) + answer.body[place...]
+        guard answer.status == 401, let place = answer.body.firstRange(of: key)?.upperBound else {
+            return answer.body
+        }
+        var json = JSONWriter()
+        json.string((withheld?.explanation ?? refusedLogin) + " ")
+        return answer.body[..<place] + json.bytes.dropFirst().dropLast() + answer.body[place...]
     }
+
+    private var refusedLogin: String {
+        guard let tokenPath else {
+            return "The proxy's login is refused. Log in again, and then start the proxy again."
+        }
+        let remark = FileManager.default.fileExists(atPath: tokenPath) ? "" : ", which is missing"
+        return "The proxy's token is refused. Write a valid one to \(tokenPath)\(remark)."
+    }
+}
+
+extension Answer {
+    var contentLength: Int? { header("Content-Length").flatMap { Int($0) } }
 }

@@ -2,6 +2,9 @@ internal import CGnuTLS
 
 /// Why a file cannot be used, or why a connection has failed: one line for the operator.
 package struct TLSError: Error, Equatable, Sendable, CustomStringConvertible {
+    /// How the description of a received alert begins.
+    package static let refusalByPeer: String = "the other side refuses TLS"
+
     package let description: String
     /// Whether the other side, which has proven its identity, refuses this side's key as revoked.
     package internal(set) var isOwnKeyRevoked: Bool = false

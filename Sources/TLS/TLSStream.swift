@@ -150,7 +150,7 @@ package final class TLSStream {
         if code == GNUTLS_E_FATAL_ALERT_RECEIVED {
             let alert = gnutls_alert_get(session.session)
             let name = gnutls_alert_get_name(alert).map(String.init(cString:)) ?? "?"
-            var error = TLSError("the other side refuses TLS: \(name)")
+            var error = TLSError("\(TLSError.refusalByPeer): \(name)")
             // An alert during the handshake can be forged. With TLS 1.3, a client has finished its
             // handshake before the server judges its certificate.
             error.isOwnKeyRevoked =

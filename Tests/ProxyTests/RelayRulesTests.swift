@@ -121,7 +121,10 @@ private func answer(_ reply: String, zxid: Int = 1) -> Answer {
             LendingRule.Reason.otherUser, "401 x",
             "The proxy lends its login only to its own Unix user. No."
         ),
-        (.ownCredentials, "401 x", "No."), (.otherUser, "404 x", "No."),
+        (
+            .ownCredentials, "401 x",
+            "The proxy has not lent its login, because the request has its own header Authorization. No."
+        ), (.otherUser, "404 x", "No."),
     ])
     func `a 401 says why the login was withheld`(
         reason: LendingRule.Reason, reply: String, detail: String

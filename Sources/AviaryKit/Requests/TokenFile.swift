@@ -68,6 +68,9 @@ package final class TokenFile: Sendable {
         }
     }
 
+    /// Nil for a pipe.
+    var changingPath: String? { reading.canChange ? path : nil }
+
     func noteSuccess() { wasAccepted.store(true, ordering: .relaxed) }
 
     func isNewRefusal(of token: String) -> Bool {
