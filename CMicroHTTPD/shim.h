@@ -92,6 +92,12 @@ static inline void CMicroHTTPDEndByClosing(struct MHD_Response *response) {
     MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
 }
 
+// Leaves out the length of an empty response. That of a 304 would be taken for the resource's.
+// This is MHD_RF_HEAD_ONLY_RESPONSE, which 0.9.75 ignores: it can omit a length only by closing.
+static inline void CMicroHTTPDOmitLength(struct MHD_Response *response) {
+    MHD_set_response_options(response, (enum MHD_ResponseFlags)(1 << 4), MHD_RO_END);
+}
+
 // Gives a connection a timeout of its own, of one day. The library looks at such connections in
 // each of its runs.
 static inline void CMicroHTTPDSetOwnTimeout(struct MHD_Connection *connection) {

@@ -180,6 +180,7 @@ struct ConnectionHandle: Equatable {
         response.headers.forEachField { name, value in
             MHD_add_response_header(reply, name.baseAddress, value.baseAddress)
         }
+        if response.status == 304 { CMicroHTTPDOmitLength(reply) }
         if response.closesConnection {
             MHD_add_response_header(reply, "Connection", "close")
         }

@@ -30,7 +30,7 @@ extension HTTPResponse {
 
     /// The header line with the length of the body. Status 204 must not have one.
     func lengthField(_ length: Int) -> String {
-        status == 204 ? "" : "Content-Length: \(length)\r\n"
+        status == 204 || status == 304 ? "" : "Content-Length: \(length)\r\n"
     }
 
     /// The whole answer as bytes, with `Connection: close` in its head.

@@ -65,6 +65,7 @@ final class PooledReply {
 
     let handle: OpaquePointer
     fileprivate let bucket: Int
+    private let omitsLength: Bool
     private let body: UnsafeMutableRawBufferPointer
     private var fields: [Field] = []
     private var fieldBytes: Int = 0
@@ -84,6 +85,8 @@ final class PooledReply {
         }
         self.handle = handle
         self.bucket = bucket
+        omitsLength = response.status == 304
+        if omitsLength { CMicroHTTPDOmitLength(handle) }
         body = UnsafeMutableRawBufferPointer(start: memory, count: response.body.count)
         response.body.withUnsafeBytes(body.copyMemory)
         response.headers.forEachField {
@@ -104,7 +107,9 @@ final class PooledReply {
 
     /// - Returns: False if the answer has another shape. This reply is then useless.
     fileprivate func overwrite(with response: borrowing HTTPResponse) -> Bool {
-        guard response.body.count == body.count, response.headers.block.count == fieldBytes else {
+        guard response.body.count == body.count, response.headers.block.count == fieldBytes,
+            omitsLength == (response.status == 304)
+        else {
             return false
         }
         response.body.withUnsafeBytes(body.copyMemory)

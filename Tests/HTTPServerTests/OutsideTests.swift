@@ -112,6 +112,8 @@ struct OutsideTests {
                             == (method == "HEAD" || status < 400 && status > 200 ? "" : "value"))
                     var fields = got.allFields
                     #expect(fields.removeValue(forKey: "date")?.hasSuffix(" GMT") == true)
+                    // libmicrohttpd 0.9.75 cannot leave this out.
+                    if status == 304, !isOutside { fields["content-length"] = nil }
                     seen.append(fields)
                     // Nothing is left in between.
                     try client.send(OutsideTests.get)
