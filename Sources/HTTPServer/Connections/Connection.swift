@@ -244,6 +244,8 @@ extension Connection {
         loop.assertOnLoop()
         let piece = nextPiece(into: buffer)
         if case .drained = piece { suspend() }
+        // In HTTP/1.0, an orderly end of the connection says that the body is complete.
+        if case .closed = piece, !traits.speaksVersion11 { reset(socket) }
         return piece
     }
 

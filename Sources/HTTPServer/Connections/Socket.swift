@@ -263,6 +263,13 @@ func setTCPUserTimeout(_ socket: Int32, timeout: Duration) {
     setOption(on: socket, level: Int32(IPPROTO_TCP), name: TCP_USER_TIMEOUT, value: milliseconds)
 }
 
+/// Breaks a connection off, so that the peer gets an error. The descriptor stays open.
+func reset(_ socket: Int32) {
+    // See connect(2): the family AF_UNSPEC dissolves a connection.
+    var nowhere = sockaddr()
+    _ = connect(socket, &nowhere, socklen_t(MemoryLayout<sockaddr>.size))
+}
+
 /// Makes the kernel send small pieces immediately.
 func setTCPNoDelay(_ socket: Int32) {
     setOption(on: socket, level: Int32(IPPROTO_TCP), name: TCP_NODELAY)
