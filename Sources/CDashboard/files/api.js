@@ -204,7 +204,7 @@ function reconnect(token, pair, changes, isKept = false) {
 function change(changes) {
   Object.assign(state, changes)
   if (sender.nodes[0] !== state.node) {
-    sender.nodes = [state.node]
+    sender.moveTo(state.node)
     bell.restart()
   }
   news.dispatchEvent(new Event('change'))

@@ -163,7 +163,7 @@ export class Config {
   /** @private */
   async startStale() {
     const { target, values } = this.source
-    const reads = await Promise.allSettled(this.sender.nodes.map(async node => {
+    const reads = await Promise.allSettled(this.sender.known.all.map(async node => {
       const request = { nodes: [node], query: { values, consistency: 'local' }, timeout: 0, signal: this.end.signal }
       const { text, zxid } = await this.sender.send(target, request)
       return this.stateOf({ content: new PatchedText(text), zxid }, [node])

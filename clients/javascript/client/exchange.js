@@ -32,6 +32,7 @@ import { following } from './time.js'
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
  * @property {(headers: Headers) => void} [onHeaders]
+ * @property {(status: number, headers: Headers) => void} [onHead] Is called for each answer of a node.
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
@@ -101,7 +102,8 @@ export async function exchange(node, target, request) {
     // `fetch` would follow a redirect without the token. The sender asks the next node instead.
     response = await fetch(`${node}${target}?${query}`.replace(/\?$/, ''),
       { method, headers, body: content, credentials, ...endingWith(end.signal), cache: 'no-store', redirect: 'manual' })
-    request.key?.noteAnswer(response.headers)
+    if (response.status !== 421) request.key?.noteAnswer(response.headers)
+    if (response.headers.has('Aviary-Node')) request.onHead?.(response.status, response.headers)
     request.onHeaders?.(response.headers)
     const [reader, decoder] = [response.headers.has('Aviary-Node') && response.body?.getReader(), new TextDecoder()]
     for (let piece; reader && !(piece = await reader.read()).done;) {
@@ -135,6 +137,7 @@ function answerOf(node, { status, headers, ok, type }, text) {
     throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, outcome: 'unknown' })
   }
   if (status === 307) throw new AviaryError('unavailable', 'Only another node has this part of the history.', { status, retryable: true })
+  if (status === 421 && headers.has('Aviary-Ensemble')) throw new AviaryError('other-ensemble', 'it belongs to another ensemble', { retryable: true })
   const json = jsonOf(text, headers.get('Content-Type') ?? '')
   if (!ok && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
   return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '', node }

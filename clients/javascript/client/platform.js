@@ -7,6 +7,12 @@ const { process } = /** @type {any} */ (globalThis)
 /** @type {Record<string, string | undefined>} */
 export const environment = process?.env ?? {}
 
+/** What `KnownNodes` may do here. */
+export const transport = {
+  maySendHeaders: Boolean(process?.versions?.node) && !globalThis.location,
+  get isVerified() { return environment.NODE_TLS_REJECT_UNAUTHORIZED !== '0' },
+}
+
 /** The module `fs`, which Node 20.16 and later give without waiting. */
 export const readyFiles = process?.getBuiltinModule?.('fs')
 

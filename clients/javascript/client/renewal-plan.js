@@ -6,8 +6,17 @@ import { longestTokenWait } from './token.js'
  * open connection. Source: docs/guides/clients.md, "Renewing a session".
  */
 export class RenewalPlan {
-  /** @param {string[]} nodes @param {string} opener The node that has opened the session. @param {number} timeout */
-  constructor(nodes, opener, timeout) {
+  /**
+   * @param {string[]} nodes
+   * @param {string} opener The node that has opened the session.
+   * @param {number} timeout
+   * @param {import('./known-nodes.js').KnownNodes} known
+   */
+  constructor(nodes, opener, timeout, known) {
+    /** @private */
+    this.known = known
+    /** @private That of the list of members which `nodes` fits. */
+    this.tag = known.tag
     /** @private The next node comes first. */
     this.nodes = nodes
     /** @private */
@@ -26,7 +35,8 @@ export class RenewalPlan {
    * @param {number} age The time since the last confirmed renewal was sent.
    */
   next(age) {
-    const [node, ...others] = this.nodes
+    const [node, ...others] = this.tag === this.known.tag ? this.nodes : this.known.arranged(this.nodes)
+    this.tag = this.known.tag
     this.nodes = [...others, node]
     this.attempts++
     const usual = Math.min(this.timeout / 8, 5000)
@@ -38,7 +48,8 @@ export class RenewalPlan {
   /** @param {string} node */
   confirmed(node) {
     this.nodes = this.nodes.filter(each => each !== node)
-    this.nodes.splice(1, 0, node)
+    // A learned node takes no turns with a configured one.
+    this.nodes.splice(this.known.rank(this.nodes[0] ?? node) > this.known.rank(node) ? 0 : 1, 0, node)
     this.lastGood = node
     this.attempts = 0
     this.failures = 0

@@ -1,8 +1,9 @@
 import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
 import { KeySlots, newHeader, newKey } from './key-slots.js'
+import { KnownNodes } from './known-nodes.js'
 import { refuseUnknown } from './options.js'
-import { environment, loadCrypto } from './platform.js'
+import { environment, loadCrypto, transport } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, Key, longestWrite, patienceIn, pauseAfter } from './retries.js'
 import { Semaphore } from './semaphore.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
@@ -66,11 +67,15 @@ export class Sender {
   constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', keepOrder, values, ...others }) {
     refuseUnknown(others)
     const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
+    /** The configured addresses. */
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
-    /** The node that is asked first. */
-    this.node = this.nodes[0]
+    this.known = new KnownNodes(this.nodes, transport)
+    /** @private The first one is asked first. */
+    this.order = this.known.all
+    /** @private That of the list of members which the orders fit. */
+    this.tag = this.known.tag
     /** @private @type {string[] | null} The order for subscriptions and registrations. */
-    this.randomOrder = (keepOrder ?? environment.AVIARY_KEEP_ORDER === '1') || this.nodes.length === 1 ? null : shuffled(this.nodes)
+    this.randomOrder = (keepOrder ?? environment.AVIARY_KEEP_ORDER === '1') || this.nodes.length === 1 ? null : shuffled(this.order)
     /** How many writes of this client the nodes have confirmed. */
     this.writes = 0
     const variable = token === undefined ? environment.AVIARY_TOKEN?.trim() : undefined
@@ -108,6 +113,18 @@ export class Sender {
     this.closed = this.end.signal
     /** @type {Set<{ close(): Promise<void> }>} What `close()` closes too. */
     this.resources = new Set()
+  }
+
+  /** The node that is asked first. */
+  get node() { return this.order[0] }
+
+  /**
+   * Replaces the addresses by one. The dashboard chooses its node itself.
+   * @param {string} node
+   */
+  moveTo(node) {
+    this.nodes = this.order = [node]
+    this.known = new KnownNodes(this.nodes, transport)
   }
 
   async close() {
@@ -243,7 +260,14 @@ export class Sender {
     const { signal } = end
     const isShort = !patience && !onLine && !request.firstWait
     if (isShort) abortAfter(end, limit)
-    const round = () => this.round(target, { ...request, signal }, progress)
+    const round = async () => {
+      const { ensemble } = this.known
+      const answer = await this.round(target, { ...request, signal }, progress)
+      if (answer || this.known.ensemble === ensemble) return answer
+      // The nodes may have refused only the name of the ensemble.
+      const hasMetStranger = [...progress.failures.values()].some(({ code }) => code === 'other-ensemble')
+      return hasMetStranger ? this.round(target, { ...request, signal }, progress) : null
+    }
     const roundInTurn = () => {
       if (!isShort || isCleanup) return round()
       const isOfSubscription = request.spreads && request.onOutage && !request.method
@@ -340,7 +364,7 @@ export class Sender {
    */
   async round(target, request, progress) {
     const { method = 'GET', repeatable = method === 'GET', once, key, signal } = request
-    const nodes = this.orderFor(request)
+    const nodes = this.orderFor(request).filter(node => this.known.mayAsk(node, target))
     for (const node of nodes) {
       if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
       progress.token = this.token
@@ -350,7 +374,7 @@ export class Sender {
       try {
         if ((once || !repeatable) && progress.hasTime()) await this.probe(node, progress.round, { key, signal })
         if (key?.needsRetention && progress.hasTime()) await this.askRetention(node, key, progress.round, signal)
-        if (!progress.hasTime()) break
+        if (!progress.hasTime()) return null
         const patience = request.patience ?? Math.min(repeatable ? patienceIn(progress.round) : longestWrite, progress.remaining())
         // The node answers before the client gives up. It can then say that nothing has changed.
         const limit = repeatable && patience <= 10_000 ? `${Math.ceil(Math.max(patience - 1000, patience / 2))}ms` : null
@@ -380,22 +404,30 @@ export class Sender {
         if (request.subscribes && error.code === 'busy') throw error
       }
     }
+    if (!request.nodes) this.known.noteFailedRound()
     return null
   }
 
   /** The nodes in a random order, unless the client keeps the given one. */
-  spreadNodes() { return this.randomOrder ? shuffled(this.nodes) : this.nodes }
+  spreadNodes() { return this.known.ranked(this.randomOrder ? shuffled(this.known.all) : this.known.all) }
 
   /** @private @param {Request} request */
-  orderFor({ nodes = this.nodes, spreads }) {
+  orderFor({ nodes, spreads }) {
+    const { known } = this
+    if (this.tag !== known.tag) {
+      this.tag = known.tag
+      this.order = known.arranged(this.order)
+      this.randomOrder &&= known.arranged(this.randomOrder)
+    }
+    if (nodes) return nodes
     if (spreads && this.randomOrder) {
       // If a failed node stayed last, a rolling restart would drive most clients to one node.
       const [preferred, ...others] = this.randomOrder
-      this.randomOrder = [preferred, ...shuffled(others)]
+      this.randomOrder = [preferred, ...known.ranked(shuffled(others))]
       return this.randomOrder
     }
-    const first = Math.max(0, nodes.indexOf(this.node))
-    return [...nodes.slice(first), ...nodes.slice(0, first)]
+    this.order = [this.node, ...known.ranked(this.order.slice(1))]
+    return this.order
   }
 
   /**
@@ -432,7 +464,7 @@ export class Sender {
    * @param {Request} write
    */
   async probe(node, round, { key, signal }) {
-    if (this.nodes.length === 1 || (this.heard.get(node)?.() ?? Infinity) < 1000) return
+    if (this.nodes.every(each => each === node) || (this.heard.get(node)?.() ?? Infinity) < 1000) return
     await this.ask(node, '/readyz', { patience: 1000 * Math.min(1 + round, 3), key, signal }).catch(expecting('not-aviary'))
       .catch(error => {
         if (error.outcome !== 'unknown' || signal?.aborted) throw error
@@ -443,8 +475,12 @@ export class Sender {
   /** @private @param {string} node @param {string} target @param {Request} request */
   async ask(node, target, request) {
     const token = request.key ? request.key.tokenFor(this.token) : this.token
-    const headers = { Authorization: token && `Bearer ${token}`, ...request.headers }
-    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers })
+    const headers = { Authorization: token && `Bearer ${token}`, ...this.known.headers(node), ...request.headers }
+    /** @type {Request['onHead']} */
+    const onHead = (status, fields) => {
+      for (const { code, message } of this.known.note(node, status, fields)) this.onTrouble(new AviaryError(code, message))
+    }
+    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers, onHead })
     // A node without a leader learns of no changes.
     if (answer.headers.get('Aviary-Role') === 'looking') this.leave(node)
     else this.heard.set(node, stopwatch())
@@ -458,6 +494,6 @@ export class Sender {
   leave(node) {
     this.heard.delete(node)
     if (this.randomOrder?.[0] === node) this.randomOrder = [...this.randomOrder.slice(1), node]
-    if (this.node === node || !this.nodes.includes(this.node)) this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length]
+    if (this.node === node) this.order = [...this.order.slice(1), node]
   }
 }

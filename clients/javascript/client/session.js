@@ -33,7 +33,7 @@ export class Session {
     /** @private */
     this.renewals = new AbortController()
     /** @private */
-    this.plan = new RenewalPlan(sender.spreadNodes(), opener, this.timeout)
+    this.plan = new RenewalPlan(sender.spreadNodes(), opener, this.timeout, sender.known)
     sender.resources.add(this)
     this.resume()
   }

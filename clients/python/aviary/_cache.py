@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ._connection import log
 from ._json import dumps, loads
-from ._sender import log
 
 
 @dataclass(frozen=True)

@@ -11,9 +11,9 @@ from contextlib import contextmanager, suppress
 from typing import Any, Generic, TypeVar, cast
 
 from . import _uwsgi
+from ._connection import log
 from ._follower import Follower
 from ._loop import Loop, start_task
-from ._sender import log
 from ._tasks import post
 from ._threads import spawn, wait_for_threads
 from ._time import Stopwatch

@@ -1,6 +1,7 @@
 """The nodes' addresses, the credentials, and one request to one node."""
 
 import asyncio
+import logging
 import os
 import re
 import ssl
@@ -15,12 +16,15 @@ import httpx
 
 from ._json import dumps
 from ._key import Key
+from ._nodes import KnownNodes
 from ._oversize import is_too_large
 from ._pools import Pools
 from ._time import Stopwatch
 from ._token import Token
 from ._token_function import GetToken
 from ._values import AviaryError
+
+log = logging.getLogger("aviary")
 
 _HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "aviary-client (Python)"}
 
@@ -115,6 +119,8 @@ class Connection:
         except OSError as error:
             raise AviaryError("certificate", f"{cacert}: {error}") from None
         self._tls = tls
+        # Checking the name implies checking the certificate.
+        self.known = KnownNodes(self.nodes, is_verified=tls.check_hostname)
         self.pools = Pools(tls)
 
     async def exchange(
@@ -142,7 +148,10 @@ class Connection:
                 raise AviaryError("certificate", f"{error}; check cacert", retryable=True) from None
             reason = str(error) or type(error).__name__
             raise AviaryError("unavailable", reason, outcome=outcome, retryable=True) from None
-        if request.key:
+        if "Aviary-Node" in answer.headers:
+            for warning in self.known.note(node, answer.status_code, answer.headers):
+                log.warning("%s", warning)
+        if request.key and answer.status_code != 421:
             request.key.note_answer(answer.headers)
         return _checked(answer)
 
@@ -150,7 +159,7 @@ class Connection:
         credentials = self.token.headers()
         if request.key:
             credentials = request.key.credentials(newest=credentials)
-        headers, body = _HEADERS | credentials, request.body
+        headers, body = _HEADERS | credentials | self.known.headers(node), request.body
         if not isinstance(body, str | bytes | None):
             headers["Content-Type"], body = "application/json", dumps(body)
         # The node answers before the client gives up. It can then say that nothing has changed.
@@ -214,6 +223,8 @@ def _checked(answer: httpx.Response) -> httpx.Response:
             raise AviaryError("unavailable", "another node has this history", retryable=True)
         if status < 400:
             return answer
+        if status == 421 and "Aviary-Ensemble" in answer.headers:
+            raise AviaryError("other-ensemble", "it belongs to another ensemble", retryable=True)
         with suppress(ValueError, KeyError, TypeError):
             problem = answer.json()
             raise AviaryError(problem["code"], problem["detail"], **problem)

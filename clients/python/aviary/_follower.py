@@ -11,7 +11,8 @@ from ._cache import Cache, State, best_first
 from ._connection import Request, escape
 from ._json import copied, is_same
 from ._reader import Reader, document_of
-from ._sender import Sender, log, source_of
+from ._sender import Sender, source_of
+from ._connection import log
 from ._tasks import Lifetime
 from ._threads import in_thread
 from ._time import Stopwatch, pause

@@ -4,10 +4,10 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from ._connection import Request, escape
+from ._connection import Request, escape, log
 from ._coordination import exists
 from ._loop import Loop
-from ._sender import Sender, log
+from ._sender import Sender
 from ._session import Session, opened
 from ._tasks import beside
 from ._values import ACLEntry, AviaryError, ClosedError, check_value, enveloped, expecting

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from ._nodes import KnownNodes
 from ._time import pause
 from ._token import LONGEST_TOKEN_WAIT
 
@@ -18,7 +19,8 @@ class Attempt:
 class RenewalPlan:
     """Two nodes take turns, so that the failure of one leaves an open connection."""
 
-    def __init__(self, nodes: list[str], opener: str, timeout: float) -> None:
+    def __init__(self, nodes: list[str], opener: str, timeout: float, known: KnownNodes) -> None:
+        self._known, self._tag = known, known.tag
         # The next node comes first.
         self._nodes = nodes
         self._timeout = timeout
@@ -26,7 +28,9 @@ class RenewalPlan:
 
     def confirmed(self, node: str) -> None:
         self._nodes = [each for each in self._nodes if each != node]
-        self._nodes.insert(1, node)
+        # A learned node takes no turns with a configured one.
+        rank = self._known.rank
+        self._nodes.insert(0 if self._nodes and rank(self._nodes[0]) > rank(node) else 1, node)
         self._last_good = node
         self._attempts = 0
         # The attempts that have failed within their head start.
@@ -34,6 +38,8 @@ class RenewalPlan:
 
     def next(self, age: float) -> Attempt:
         """`age` is the time since the last confirmed renewal was sent."""
+        if self._tag != (tag := self._known.tag):
+            self._nodes, self._tag = self._known.arranged(self._nodes), tag
         node = self._nodes.pop(0)
         self._nodes.append(node)
         self._attempts += 1

@@ -3,7 +3,6 @@
 import asyncio
 import copy
 import itertools
-import logging
 import math
 import os
 import random
@@ -13,15 +12,13 @@ from dataclasses import dataclass, field, replace
 
 import httpx
 
-from ._connection import Connection, Request, finite
+from ._connection import Connection, Request, finite, log
 from ._key import USUAL_RETENTION, Key
 from ._slots import Slots
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause
 from ._token import LONGEST_TOKEN_WAIT
 from ._values import AviaryError, ClosedError, Outcome, expecting
-
-log = logging.getLogger("aviary")
 
 # For how long a write is repeated at most.
 _LONGEST_WRITE = USUAL_RETENTION / 2
@@ -61,11 +58,17 @@ class _Call:
     watch: Stopwatch = field(default_factory=Stopwatch)
     outcome: Outcome = "not-applied"
     failures: dict[str, AviaryError] = field(default_factory=dict)
+    nodes: list[str] = field(default_factory=list)
+    """Those of the latest round."""
 
     @property
     def left(self) -> float:
         key = self.request.key
         return min(self.limit - self.watch.elapsed, key.left if key else math.inf)
+
+    @property
+    def has_met_stranger(self) -> bool:
+        return any(each.code == "other-ensemble" for each in self.failures.values())
 
     def error(self, code: str = "unavailable") -> AviaryError:
         summary = "No certificate is accepted" if code == "certificate" else "No node answers"
@@ -83,9 +86,13 @@ class Sender:
         """The function that closes each open session, and the process that owns the session."""
         self._connection = connection
         self.timeout = math.inf if timeout is None else timeout
+        self.known = connection.known
         # The first one is asked first.
-        self._nodes = list(connection.nodes)
+        self._nodes = self.known.all
+        # That of the list of members which `_nodes` fits.
+        self._tag = self.known.tag
         self._is_random = False
+        self._has_only_one = False
         self.token = connection.token
         self._heard: dict[str, Stopwatch] = {}
         self._tally = _Tally()
@@ -98,24 +105,27 @@ class Sender:
 
     @property
     def nodes(self) -> list[str]:
-        return list(self._nodes)
+        """In the order in which they are asked."""
+        if not self._has_only_one and self._tag != (tag := self.known.tag):
+            self._nodes, self._tag = self.known.arranged(self._nodes), tag
+        return self._nodes[:1] + self.known.ranked(self._nodes[1:])
 
     def spread(self) -> "Sender":
         """A sender with its own random order of the nodes, unless the client keeps the order."""
         if self._connection.keeps_order:
             return self
         sender = copy.copy(self)
-        sender._nodes = _shuffled(self._nodes)
+        sender._nodes = self.known.ranked(_shuffled(self.nodes))
         sender._is_random = True
         return sender
 
     def only(self, node: str) -> "Sender":
         sender = copy.copy(self)
-        sender._nodes = [node]
+        sender._nodes, sender._has_only_one = [node], True
         return sender
 
     def for_each_node(self) -> list["Sender"]:
-        return [self.only(node) for node in self._nodes]
+        return [self.only(node) for node in self.nodes]
 
     async def close(self) -> None:
         self.lifetime.end()
@@ -169,7 +179,7 @@ class Sender:
                     raise AviaryError("unavailable", detail, outcome="unknown")
                 return answer
             refused = {node for node, each in call.failures.items() if each.code == "certificate"}
-            if refused == set(self._nodes):
+            if refused.issuperset(call.nodes):
                 raise call.error("certificate")
             if timeout == 0:
                 break
@@ -251,6 +261,11 @@ class Sender:
             sent = self.token.headers()
             try:
                 async with self._permit(call):
+                    ensemble = self.known.ensemble
+                    answer = await self._round(call, turn)
+                    if answer or self.known.ensemble == ensemble or not call.has_met_stranger:
+                        return answer
+                    # The nodes have refused only the name of the ensemble.
                     return await self._round(call, turn)
             except AviaryError as error:
                 self.token.has_worked |= error.code == "no-node"
@@ -273,7 +288,8 @@ class Sender:
         if self._is_random:
             # If a failed node stayed last, a rolling restart would drive most clients to one node.
             self._nodes = self._nodes[:1] + _shuffled(self._nodes[1:])
-        for node in self._nodes:
+        call.nodes = [each for each in self.nodes if self.known.may_ask(each, request.target)]
+        for node in call.nodes:
             age = Stopwatch()
             try:
                 if is_write and call.left > 0:
@@ -307,6 +323,9 @@ class Sender:
                 # An attempt that the deadline has cut short says less than the one before.
                 if call.left > 0 or node not in call.failures:
                     call.failures[node] = error
+        else:
+            if not self._has_only_one:
+                self.known.note_failed_round()
         return None
 
     async def _attempt(
@@ -338,7 +357,7 @@ class Sender:
     async def _probe(self, node: str, patience: float, key: Key | None) -> None:
         """The outcome of a write to a node that hangs is unknown. So check a silent node first."""
         heard = self._heard.get(node)
-        if len(self._nodes) == 1 or heard and heard.elapsed < 1:
+        if self._has_only_one or self.known.configured == [node] or heard and heard.elapsed < 1:
             return
         try:
             await self._ask(node, Request("GET", "/readyz", key=key), patience, patience)
@@ -361,7 +380,7 @@ class Sender:
     def _leave(self, node: str) -> None:
         self._heard.pop(node, None)
         # Other tasks and threads may be going through the old list.
-        self._nodes = sorted(self._nodes, key=lambda each: each == node)
+        self._nodes = sorted(self.nodes, key=lambda each: each == node)
 
 
 def _shuffled(nodes: list[str]) -> list[str]:

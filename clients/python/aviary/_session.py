@@ -9,7 +9,8 @@ from typing import Any
 
 from ._connection import Request
 from ._renewal_plan import Attempt, RenewalPlan
-from ._sender import ALLOWANCE, Sender, log, source_of
+from ._sender import ALLOWANCE, Sender, source_of
+from ._connection import log
 from ._tasks import beside, cancel, finish
 from ._time import Stopwatch
 from ._values import AviaryError, expecting
@@ -27,7 +28,7 @@ class Session:
         self._sender = sender
         # The time since the last confirmed renewal was sent.
         self._age = age
-        self._plan = RenewalPlan(sender.spread().nodes, opener, self.timeout)
+        self._plan = RenewalPlan(sender.spread().nodes, opener, self.timeout, sender.known)
         self._closing_timeout: float = ALLOWANCE
         sender.sessions[self._close] = os.getpid()
 

@@ -2,15 +2,48 @@
 
 import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { newestFirst } from '../../../../clients/javascript/client/cache.js'
 import { AviaryError } from '../../../../clients/javascript/client/error.js'
 import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
 import { KeySlots, newHeader } from '../../../../clients/javascript/client/key-slots.js'
+import { KnownNodes } from '../../../../clients/javascript/client/known-nodes.js'
 import { RenewalPlan } from '../../../../clients/javascript/client/renewal-plan.js'
 import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
 import { Sender } from '../../../../clients/javascript/client/sender.js'
 import { expiryOf, sharedCalls } from '../../../../clients/javascript/client/token.js'
+
+const inNode = { isVerified: true, maySendHeaders: true }
+
+for (const each of JSON.parse(readFileSync(new URL('../../client_contract/known_nodes.json', import.meta.url)))) {
+  test(each.name, () => {
+    const known = new KnownNodes(each.configured, { ...inNode, isVerified: each.isVerified ?? true })
+    const warnings = each.steps.flatMap(({ from, status = 200, members, ensemble }) => from
+      ? known.note(from, status, new Map([['aviary-members', members], ['aviary-ensemble', ensemble]]))
+      : known.noteFailedRound() ?? [])
+    assert.deepEqual(known.all, each.nodes)
+    assert.deepEqual(Object.fromEntries(Object.entries(known.headers(each.configured[0])).filter(([, value]) => value)), each.sends)
+    assert.equal(warnings.length, each.warnings)
+  })
+}
+
+test('a learned node renews a session only if the configured one fails', () => {
+  const [a, b, c] = [...'abc'].map(name => `https://${name}:1`)
+  const known = new KnownNodes([a], inNode)
+  const plan = new RenewalPlan([a], a, 20_000, known)
+  known.note(a, 200, new Map([['aviary-members', `t1 ${a} ${b} ${c}`]]))
+  for (const [number, node] of [a, a, a, b, c, b].entries()) {
+    assert.equal(plan.next(4000).node, node)
+    if (number !== 2) plan.confirmed(node)
+  }
+  assert.ok(known.mayAsk(b, '/v1/znodes/a') && !known.mayAsk(b, '/v1/recovery'))
+})
+
+test('a browser sends no header that needs a preflight', () => {
+  const known = new KnownNodes(['https://a', 'https://b'], { isVerified: true, maySendHeaders: false })
+  assert.deepEqual(Object.values(known.headers('https://a')), [null, null])
+})
 
 test('pauses grow, with jitter', () => {
   for (const [round, chance, pause] of [[0, 0, 100], [0, 1, 50], [3, 0, 800], [5, 0, 2000], [9999, 1, 1000]]) {
@@ -48,7 +81,7 @@ test('the higher zxid wins, unless the cache is of another ensemble', () => {
 
 test('two nodes renew in turn, and attempts get hasty while the lease is in danger', () => {
   for (const [dead, expected] of [['', 'babab'], ['a', 'babcb'], ['b', 'bacac']]) {
-    const plan = new RenewalPlan([...'abc'], 'a', 20_000)
+    const plan = new RenewalPlan([...'abc'], 'a', 20_000, new KnownNodes([], inNode))
     for (const node of expected) {
       assert.equal(plan.next(4000).node, node)
       if (node !== dead) plan.confirmed(node)

@@ -1,12 +1,13 @@
 """Where and when a session is renewed, without a node."""
 
 import pytest
+from aviary._nodes import KnownNodes
 from aviary._renewal_plan import RenewalPlan
 
 
 @pytest.fixture
 def plan():
-    return RenewalPlan(list("abc"), "a", 20)
+    return RenewalPlan(list("abc"), "a", 20, KnownNodes("abc", is_verified=True))
 
 
 @pytest.mark.parametrize(("dead", "expected"), [("", "babab"), ("a", "babcb"), ("b", "bacac")])
