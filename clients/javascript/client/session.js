@@ -1,9 +1,12 @@
 import { AviaryError, expecting } from './error.js'
 import { RenewalPlan } from './renewal-plan.js'
-import { allowance } from './retries.js'
+import { allowance, pauseAfter } from './retries.js'
 import { following, sleep, stopwatch } from './time.js'
 
 /** @typedef {import('./sender.js').Sender} Sender */
+
+/** A new leader gives each session its whole timeout again, so no outage is sure to end one. */
+const longestLateClosing = 3_600_000
 
 /** Owns ephemeral znodes. It renews itself until it is closed. */
 export class Session {
@@ -103,7 +106,7 @@ export class Session {
   abandon() { this.end.abort(new AviaryError('session-expired', 'The session was closed.')) }
 
   /**
-   * Deletes the session's ephemerals. If no node answers, they expire by themselves.
+   * Deletes the session's ephemerals. If no node answers, the client goes on trying in the background.
    * @param {{ timeout?: number }} [options] 3 s by default.
    * @returns {Promise<void>}
    */
@@ -112,7 +115,25 @@ export class Session {
     const { sender, headers, spreads } = this
     const request = { method: 'DELETE', repeatable: true, isCleanup: true, headers, spreads, timeout: options?.timeout ?? allowance }
     this.closing = this.closing ?? sender.send(`/v1/sessions/${this.id}`, request)
-      .catch(expecting('session-expired')).catch(sender.onTrouble).then(() => { sender.resources.delete(this) })
+      .catch(expecting('session-expired')).catch(error => {
+        if (error?.code === 'unavailable') this.closeAfterOutage({ ...request, isCleanup: false, timeout: 0, patience: 1000 }, stopwatch())
+        sender.onTrouble(error)
+      }).then(() => { sender.resources.delete(this) })
     return this.closing
+  }
+
+  /**
+   * Asks each node once, and again after each pause. The pauses do not keep the program running.
+   * @private
+   * @param {import('./sender.js').Request} request
+   * @param {() => number} elapsed
+   */
+  closeAfterOutage(request, elapsed) {
+    if (this.sender.closed.aborted || elapsed() > longestLateClosing) return
+    /** @type {any} */
+    const timer = setTimeout(() => this.sender.send(`/v1/sessions/${this.id}`, request).catch(error => {
+      if (error?.code === 'unavailable') this.closeAfterOutage(request, elapsed)
+    }), pauseAfter(3))
+    timer.unref?.()
   }
 }

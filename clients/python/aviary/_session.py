@@ -3,17 +3,20 @@
 import asyncio
 import os
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import Any
 
-from ._connection import Request
+from ._connection import Request, log
+from ._loop import start_task
 from ._renewal_plan import Attempt, RenewalPlan
 from ._sender import ALLOWANCE, Sender, source_of
-from ._connection import log
 from ._tasks import beside, cancel, finish
 from ._time import Stopwatch
 from ._values import AviaryError, expecting
+
+# A new leader gives each session its whole timeout again, so no outage is sure to end one.
+_LONGEST_LATE_CLOSING = 3600
 
 
 class Session:
@@ -81,7 +84,16 @@ class Session:
                 await self._sender.deliver(self._request("DELETE"), self._closing_timeout)
         except AviaryError as error:
             log.warning("The session could not be closed, and will expire: %s", error.detail)
+            if error.code == "unavailable" and not self._sender.lifetime.is_over:
+                start_task(self._close_after_outage())
         self._sender.sessions.pop(self._close, None)
+
+    async def _close_after_outage(self) -> None:
+        """The block that has used the session is over, so its locks may go at any moment."""
+        # The warning about the first attempt stands for this one too.
+        with suppress(AviaryError):
+            request = replace(self._request("DELETE"), patience=1)
+            await self._sender.send(request, _LONGEST_LATE_CLOSING)
 
 
 async def open_session(sender: Sender, timeout: float, within: float | None) -> Session:
