@@ -12,6 +12,12 @@ struct CallPromises {
 
     var firstBroken: String? {
         for (index, call) in calls.enumerated() {
+            // `MemberPromises` says when a client may take a stranger for its ensemble.
+            if call.exchanges.contains(where: {
+                $0.isAtStranger && $0.answer?.isFromStranger == false
+            }) {
+                break
+            }
             let isRestored = calls[index...].contains { $0.has(.restored) }
             let broken =
                 doubledWrite(call) ?? (isRestored ? nil : wrongOutcome(call)) ?? changedKey(call)

@@ -17,7 +17,11 @@ struct CallTrace {
             addAlias(for: key.name, prefix: "key")
             if let nonce = key.nonce { addAlias(for: nonce, prefix: "nonce") }
         }
-        let headers = request.headers.sorted(by: <).map { "\($0): \($1)" }
+        // Each request has these headers. They say nothing until a node has answered them.
+        let initial = ["Aviary-Members": "0", "Aviary-Ensemble": "several"]
+        let headers = request.headers.filter { initial[$0.key] != $0.value }.sorted(by: <).map {
+            "\($0): \($1)"
+        }
         let details = headers + ["patience " + Self.seconds(exchange.patience)]
         add(
             "\(exchange.host) \(request.method) \(request.target) [\(details.joined(separator: ", "))]"

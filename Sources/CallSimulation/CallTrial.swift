@@ -14,6 +14,8 @@ package struct CallTrial: Sendable {
 
     private final class Dice: Sendable {
         let generator: Mutex<SeededGenerator>
+        /// Whether the incidents are over.
+        let isCalm: Atomic<Bool> = Atomic(false)
 
         init(seed: UInt64) { generator = Mutex(SeededGenerator(seed: seed)) }
 
@@ -36,9 +38,14 @@ package struct CallTrial: Sendable {
         let timeout: Duration? = dice.pick([nil, 0, 1, 3, 10, 45, 400]).map { .seconds($0) }
         // A run has few kinds of incidents, so that these often meet.
         let faults = (0..<dice.pick([2, 3, 6])).map { _ in dice.pick(Incident.allCases) } + [.lost]
-        let incidents = faults + Array(repeating: .node, count: dice.pick([1, 3, 12]))
-        let world = VirtualWorld(retention: retention, keepsTrace: keepsTrace) { _, _ in
-            dice.pick(incidents)
+        let changes: [Incident] = dice.pick([
+            [], [], [.replaced, .translated], [.replaced, .usurped],
+        ])
+        let incidents = faults + changes + Array(repeating: .node, count: dice.pick([1, 3, 12]))
+        let world = VirtualWorld(
+            retention: retention, keepsTrace: keepsTrace, changesMembers: !changes.isEmpty
+        ) { _, _ in
+            dice.isCalm.load(ordering: .relaxed) ? .node : dice.pick(incidents)
         }
         let hosts = dice.pick([["a"], ["a", "b"], ["a", "b", "c"]])
         let ordered = world.client(hosts: hosts, timeout: timeout)
@@ -52,8 +59,18 @@ package struct CallTrial: Sendable {
         // Late copies arrive.
         world.advance(by: retention)
         let promises = CallPromises(calls: calls, applied: world.applied, timeout: timeout)
+        var broken = promises.firstBroken
+        if let members = world.members {
+            dice.isCalm.store(true, ordering: .relaxed)
+            let lastCall = await world.call(.get, on: client)
+            broken =
+                broken
+                ?? MemberPromises(
+                    configured: hosts, calls: calls, lastCall: lastCall, members: members
+                ).firstBroken
+        }
         return Outcome(
-            broken: promises.firstBroken, endings: Set(calls.compactMap(\.endingOfWrite)),
+            broken: broken, endings: Set(calls.compactMap(\.endingOfWrite)),
             trace: world.trace)
     }
 }

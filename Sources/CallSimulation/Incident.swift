@@ -66,4 +66,13 @@ package enum Incident: String, CaseIterable, Sendable {
     case restored
     /// The answer is lost, and the program cancels the call.
     case cancelled
+
+    // These need a world whose members change.
+
+    /// The node answers, and then the oldest member is replaced.
+    case replaced
+    /// The same, and a single node of another ensemble takes that member's address.
+    case usurped
+    /// The node answers from behind NAT.
+    case translated
 }

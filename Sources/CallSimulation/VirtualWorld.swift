@@ -8,6 +8,7 @@ struct Exchange {
     let host: String
     let patience: Duration
     let incident: Incident
+    let isAtStranger: Bool
     let sentAt: Duration
     let endedAt: Duration
     let answer: Answer?
@@ -38,16 +39,25 @@ package final class VirtualWorld: AviaryTransport {
     private let state: Mutex<State>
 
     /// The ensemble keeps idempotency keys for the time `retention`.
-    package init(retention: Duration, keepsTrace: Bool, incidents: @escaping Incidents) {
+    package init(
+        retention: Duration, keepsTrace: Bool, changesMembers: Bool = false,
+        incidents: @escaping Incidents
+    ) {
         self.incidents = incidents
         state = Mutex(
-            State(world: WorldState(retention: retention), trace: keepsTrace ? CallTrace() : nil))
+            State(
+                world: WorldState(
+                    retention: retention, members: changesMembers ? ModelMembers() : nil),
+                trace: keepsTrace ? CallTrace() : nil))
     }
 
     package var trace: [String] { state.withLock { $0.trace?.lines ?? [] } }
 
     /// How often each write was applied, by its target.
     var applied: [String: Int] { state.withLock { $0.world.ensemble.records.applied } }
+
+    /// The present members; nil if they never change.
+    var members: [String]? { state.withLock { $0.world.members?.hosts } }
 
     private var time: Duration { state.withLock { $0.world.time } }
 
@@ -59,12 +69,13 @@ package final class VirtualWorld: AviaryTransport {
             sleep: { if !Task.isCancelled { self.advance(by: $0) } },
             // The numbers depend on the time alone, and not on how many the client has drawn.
             random: { SeededGenerator(seed: UInt64(self.time / .microseconds(1))) })
-        return EnsembleClient(
-            ClientSettings(
-                hosts.compactMap { Endpoint("https://" + $0) }, credentials: [:],
-                tokenFile: TokenFile(path: "token", first: read(), read: read), transport: self,
-                timeout: timeout, wording: nil, report: { self.note("reports: " + $0) },
-                environment: environment))
+        var settings = ClientSettings(
+            hosts.compactMap { Endpoint("https://" + $0) }, credentials: [:],
+            tokenFile: TokenFile(path: "token", first: read(), read: read), transport: self,
+            timeout: timeout, wording: nil, report: { self.note("reports: " + $0) },
+            environment: environment)
+        settings.nodes = SharedNodes(KnownNodes(settings.endpoints, isVerified: true))
+        return EnsembleClient(settings)
     }
 
     package func advance(by duration: Duration) {
@@ -105,14 +116,18 @@ package final class VirtualWorld: AviaryTransport {
     package func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
         -> Result<Answer, TransportFailure>
     {
-        let incident = incidents(request, endpoint.host)
+        let isGone = state.withLock { $0.world.members?.isGone(endpoint.host) == true }
+        let incident = isGone ? .down : incidents(request, endpoint.host)
         if incident == .cancelled { withUnsafeCurrentTask { $0?.cancel() } }
         return state.withLock { state in
             let sentAt = state.world.time
-            let reply = state.world.exchange(request, with: incident, patience: patience)
+            let isAtStranger = state.world.members?.strangers.contains(endpoint.host) == true
+            let reply = state.world.exchange(
+                request, at: endpoint.host, with: incident, patience: patience)
             let answer: Answer? = if case .success(let answer) = reply { answer } else { nil }
             let exchange = Exchange(
                 request: request, host: endpoint.host, patience: patience, incident: incident,
+                isAtStranger: isAtStranger,
                 sentAt: sentAt, endedAt: state.world.time, answer: answer)
             state.exchanges.append(exchange)
             state.trace?.add(exchange)

@@ -6,13 +6,16 @@ struct WorldState {
 
     private(set) var time: Duration = .zero
     private(set) var ensemble: ModelEnsemble
+    /// Nil if each host is a member, and tells nothing about the others.
+    private(set) var members: ModelMembers?
     private var tokenNumber: Int = 1
     private var token: String = "alice-1"
     private var nextToken: (time: Duration, token: String)?
     /// Requests that are still on their way, the next one first.
     private var delayed: [(time: Duration, request: Request)] = []
 
-    init(retention: Duration) {
+    init(retention: Duration, members: ModelMembers?) {
+        self.members = members
         ensemble = ModelEnsemble(retention: retention)
     }
 
@@ -27,12 +30,33 @@ struct WorldState {
     }
 
     /// `patience` says for how long the client waits.
-    mutating func exchange(_ request: Request, with incident: Incident, patience: Duration) -> Reply
+    mutating func exchange(
+        _ request: Request, at host: String, with incident: Incident, patience: Duration
+    ) -> Reply {
+        guard let before = members else {
+            return exchange(request, with: incident, patience: patience)
+        }
+        if before.strangers.contains(host) {
+            advance(by: .milliseconds(1))
+            return .success(before.refusal(of: request, byStranger: host) ?? ensemble.response(200))
+        }
+        let reply = exchange(request, with: incident, patience: patience)
+        if incident == .replaced || incident == .usurped {
+            members?.replace(leavingStranger: incident == .usurped)
+        }
+        guard case .success(var answer) = reply, answer.isFromNode else { return reply }
+        answer.headers += before.headers(
+            for: request, at: host, isBehindNAT: incident == .translated)
+        return .success(answer)
+    }
+
+    private mutating func exchange(_ request: Request, with incident: Incident, patience: Duration)
+        -> Reply
     {
         let retention = ensemble.records.retention
         advance(by: .milliseconds(1))
         switch incident {
-        case .node:
+        case .node, .replaced, .usurped, .translated:
             return serve(request)
         case .down:
             return failure(.connecting, "connection refused")
