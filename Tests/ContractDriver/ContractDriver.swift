@@ -32,6 +32,28 @@ import Foundation
         }
     }
 
+    private static func lead(_ path: String, _ client: EnsembleClient) async throws {
+        let stop = ProcessInfo.processInfo.environment["TEST_STOP"] ?? "/"
+        let say: @Sendable (String) -> Void = {
+            FileHandle.standardOutput.write(Data("\($0)\n".utf8))
+        }
+        while !FileManager.default.fileExists(atPath: stop) {
+            do {
+                try await client.withLeadership(path + "/leader", value: "x") { lock in
+                    say("leading")
+                    while !FileManager.default.fileExists(atPath: stop) {
+                        try await Task.sleep(for: .milliseconds(100))
+                        try await client.create(
+                            path + "/jobs/job", sequential: true, fence: lock.fence)
+                        say("applied")
+                    }
+                }
+            } catch let error as AviaryError {
+                say(error.code ?? "unavailable")
+            }
+        }
+    }
+
     private static func call(_ name: String, _ path: String, _ client: EnsembleClient) async throws
         -> String
     {
@@ -39,6 +61,7 @@ import Foundation
         case "get": if try await client.get(path)?.text != "value" { return "wrong-value" }
         case "create": try await client.create(path + "/job", sequential: true)
         case "create-many": await createMany(path, client)
+        case "lead": try await lead(path, client)
         case "live": for try await _ in client.live(path) { break }
         case "lock": try await client.withLock(path) { _ in }
         case "lock-within-1s": try await client.withLock(path, wait: .seconds(1)) { _ in }

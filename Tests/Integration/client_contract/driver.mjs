@@ -20,6 +20,18 @@ const calls = {
       console.log(await creation.then(() => 'applied', error => `${error.code}:${error.outcome}`))
     }
   },
+  async lead() {
+    while (!existsSync(process.env.TEST_STOP)) {
+      await aviary.elect(`${path}/leader`, 'x', async ({ fence, signal }) => {
+        console.log('leading')
+        while (!existsSync(process.env.TEST_STOP)) {
+          await setTimeout(100, null, { signal })
+          await aviary.create(`${path}/jobs/job`, '', { sequential: true, fence })
+          console.log('applied')
+        }
+      }).catch(error => console.log(error.code))
+    }
+  },
   async live() {
     for await (const state of aviary.live(path)) return state['.']
   },

@@ -19,6 +19,18 @@ def create_many(aviary: Aviary, path: str) -> None:
             print(f"{error.code}:{error.outcome}")
 
 
+def lead(aviary: Aviary, path: str) -> None:
+    while not os.path.exists(os.environ["TEST_STOP"]):
+        try:
+            with aviary.elect(f"{path}/leader", "x") as lock:
+                print("leading", flush=True)
+                while not os.path.exists(os.environ["TEST_STOP"]) and not lock.lost.wait(0.1):
+                    aviary.create(f"{path}/jobs/job", sequential=True, fence=lock.fence)
+                    print("applied", flush=True)
+        except AviaryError as error:
+            print(error.code, flush=True)
+
+
 def make(aviary: Aviary, call: str, path: str) -> None:
     match call:
         case "get":
@@ -27,6 +39,8 @@ def make(aviary: Aviary, call: str, path: str) -> None:
             aviary.create(f"{path}/job", "x", sequential=True)
         case "create-many":
             create_many(aviary, path)
+        case "lead":
+            lead(aviary, path)
         case "create-in-fork":
             for value in ("a", "b"):
                 aviary.create(f"{path}/job", value, sequential=True)
