@@ -10,10 +10,10 @@ from harness.waiting import eventually
 
 
 class RunningProxy:
-    def __init__(self, folder, variables, *options):
+    def __init__(self, folder, variables, *options, wrapper=()):
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"
-        command = [aviary.binary(), "proxy", "--port", self.port, *options]
+        command = [*wrapper, aviary.binary(), "proxy", "--port", self.port, *options]
         log = folder / f"proxy-{self.port}.log"
         self.process = Process("proxy", command, log, env=aviary.environment() | variables)
         self.http = self.client()

@@ -8,7 +8,7 @@ import socket
 import threading
 
 import pytest
-from harness import CANNOT, aviary
+from harness import CANNOT, aviary, tls
 from harness.access import bearer
 from harness.client import Client, znode
 from harness.ports import free_port
@@ -43,16 +43,82 @@ def test_a_socket_for_both_ip_versions_is_found(proxy):
 
 
 @needs_root
-@pytest.mark.parametrize(
-    ("user", "reason"), [(1234, "only to its own Unix user."), (65534, "cannot tell whose")]
-)
-def test_another_user_gets_nothing(proxy, user, reason):
+@pytest.mark.parametrize("user", [1234, 65534])
+def test_another_user_gets_nothing(proxy, user):
+    reason = "only to its own Unix user."
     for options in ([], ["-X", "PUT"]):
         problem = json.loads(proxy.curl(znode("/theirs"), *options, user=user).communicate()[0])
         assert problem["status"] == 401 and reason in problem["detail"]
     upload = proxy.curl("/v1/tree/theirs", "-T", "/dev/zero", user=user)
     assert reason in json.loads(upload.communicate(timeout=20)[0])["detail"]
-    assert proxy.process.output().count("has not named its user") == (user == 65534)
+    assert "has not named its user" not in proxy.process.output()
+
+
+@needs_root
+def test_another_user_cannot_fill_the_disk(ensemble, proxy, tmp_path):
+    def upload(token, *options, **how):
+        own = ("-H", f"Authorization: Bearer {token}", "-X", "PUT")
+        curl = proxy.curl("/v1/tree/copy", *own, *options, user=1234, **how)
+        return json.loads(curl.communicate(timeout=20)[0])
+
+    assert upload("any", "-T", "/dev/zero")["status"] == 413
+    large = ("-H", "Content-Length: 5000000", "-H", "Expect: 100-continue", "-d", "")
+    assert "own Unix user" in upload("any", *large)["detail"]
+    proxy.http.put(znode("/copy"), "small").expect(201)
+    exported = proxy.http.get("/v1/tree/copy").expect(200).text
+    proxy.http.delete(znode("/copy"))
+    assert "status" not in upload(ensemble.token, "--data-binary", exported)
+    assert proxy.http.get(znode("/copy", raw=True)).text == "small"
+
+
+@needs_root
+def test_a_proxy_of_nobody_lends_its_login(make_ensemble, tmp_path):
+    node = make_ensemble(["aviary"], {"http.token": "a-token-of-the-test"})[1]
+    variables = {
+        "AVIARY_ENDPOINTS": f"127.0.0.1:{node.seat.http}",
+        "AVIARY_TOKEN": "a-token-of-the-test",
+    }
+    wrapper = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--pdeathsig=KILL"]
+    if aviary.run("--version", wrapper=wrapper).returncode != 0:
+        pytest.skip(f"{CANNOT} run the executable as another user")
+    with RunningProxy(tmp_path, variables, wrapper=wrapper) as proxy:
+        roles = [
+            json.loads(proxy.curl("/v1/whoami", user=user).communicate()[0])["role"]
+            for user in (65534, 0)
+        ]
+    assert roles == ["admin", "none"]
+
+
+@pytest.mark.parametrize("value", ["Bearer placeholder", "Bearer"])
+def test_a_header_of_the_client_is_named(proxy, value):
+    refused = proxy.http.get(znode("/"), Authorization=value).problem(401, "unauthenticated")
+    assert "has not lent its login, because the request has its own" in refused["detail"]
+
+
+def test_the_file_of_a_refused_token_is_named(ensemble, tmp_path):
+    file = tmp_path / 'the "token"'
+    file.write_text(ensemble.run("access", "add", "dora", "read"))
+    with RunningProxy(tmp_path, ensemble.login_variables, "--token", f"@{file}") as proxy:
+        eventually(lambda: name_at(proxy.http) == "dora", "the token works")
+        file.unlink()
+        ensemble.run("access", "revoke", "dora")
+        refused = eventually(lambda: proxy.http.get(znode("/")).expect(401), "it is revoked")
+        assert f"{file}, which is missing" in refused.json["detail"]
+        file.write_text(ensemble.token)
+        assert name_at(proxy.http) == "alice"
+
+
+def test_a_certificate_that_is_not_lent_is_named(make_ensemble, tmp_path):
+    authority = tls.Authority(tmp_path / "tls")
+    ensemble = make_ensemble(["aviary"], start=False)
+    tls.secure(ensemble, authority, settings={"http.tls.clientAuth": "need"}).start().wait_ready()
+    options = ["-e", f"127.0.0.1:{ensemble[1].seat.http}", "--cacert", authority.ca]
+    with RunningProxy(tmp_path, {}, *options, "--cert", authority.folder / "admin.pem") as proxy:
+        proxy.http.put(znode("/a")).expect(201)
+        for method in ("GET", "PUT"):
+            refused = proxy.http.request(method, znode("/a"), None, {"Via": "1.1 other"})
+            detail = refused.problem(401, "unauthenticated")["detail"]
+            assert "require a certificate" in detail and "another proxy" in detail
 
 
 def test_a_socket_that_is_closed_already_gets_nothing(proxy):

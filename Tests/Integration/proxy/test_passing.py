@@ -3,6 +3,8 @@
 import json
 import os
 import signal
+import socket
+import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -26,6 +28,60 @@ def test_a_response_is_the_nodes(ensemble, proxy):
             passed, own = (http.request(method, target) for http in (proxy.http, direct))
             assert (passed.status, passed.body) == (own.status, own.body)
             assert set(passed.headers) == {*own.headers, "Via"}, (method, target)
+            assert passed.headers["Content-Length"] == own.headers["Content-Length"]
+
+
+def test_an_unknown_method_gets_the_known_ones(proxy):
+    refused = proxy.http.request("PROPFIND", znode("/same")).expect(405)
+    assert {"GET", "PUT", "DELETE"} <= set(refused.headers["Allow"].split(", "))
+
+
+@pytest.mark.parametrize(
+    ("line", "status"),
+    [
+        ("GET /v1/znodes/", b"200"),
+        ("GET /v1/locks/?wait=60s", b"200"),
+        ("GET /v1/events?wait=60s", b"400"),
+    ],
+)
+def test_a_client_may_close_its_direction_first(proxy, line, status):
+    with socket.create_connection(("127.0.0.1", proxy.port), timeout=20) as client:
+        client.sendall(f"{line} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+        client.shutdown(socket.SHUT_WR)
+        assert client.makefile("rb").readline().split()[1] == status
+
+
+def test_a_body_that_is_too_large_is_refused_early(proxy, tmp_path):
+    before = proxy.process.reset_peak_memory()
+    for megabytes in (60, 3):
+        (tmp_path / "body").write_bytes(bytes(megabytes << 20))
+        answer = proxy.curl(znode("/huge"), "-T", tmp_path / "body").communicate(timeout=20)[0]
+        assert json.loads(answer)["code"] == "too-large"
+    assert proxy.process.peak_memory_bytes() - before < 40 << 20
+
+
+def connections_of(proxy):
+    lines = subprocess.check_output(["ss", "-Htnp", "state", "established"], text=True).splitlines()
+    own = [line for line in lines if f"pid={proxy.process.pid}," in line]
+    return sum(f":{proxy.port} " not in line for line in own)
+
+
+@pytest.mark.parametrize("turns", [100, pytest.param(10_000, marks=pytest.mark.long)])
+def test_turns_of_a_lock_leave_few_connections(proxy, turns):
+    token = proxy.http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json["token"]
+    for _ in range(turns):
+        entry = proxy.http.post("/v1/locks/turn", Aviary_Session=token).expect(201).json["token"]
+        proxy.http.delete(f"/v1/locks/turn/{entry}", Aviary_Session=token).expect(204)
+    assert 0 < connections_of(proxy) < 10
+
+
+def test_the_connections_of_a_burst_are_closed(proxy):
+    polls = [proxy.curl(znode("/burst", wait="60s", until="exists")) for _ in range(20)]
+    eventually(lambda: connections_of(proxy) >= 20, "all wait")
+    proxy.http.put(znode("/burst")).expect(201)
+    for poll in polls:
+        poll.communicate(timeout=20)
+    eventually(lambda: connections_of(proxy) < 10, "few connections stay")
 
 
 def test_writes_share_a_slot_unless_they_have_a_password(proxy):
@@ -73,11 +129,12 @@ def test_a_client_that_leaves_gives_up_its_place(proxy):
     eventually(lambda: queue() == 1, "its entry is gone", timeout=15)
 
 
-def test_a_stop_breaks_streams_off(proxy):
-    options = ("-H", "Accept: text/event-stream")
+@pytest.mark.parametrize("version", ["--http1.1", "--http1.0"])
+def test_a_stop_breaks_streams_off(ensemble, proxy, version):
+    options = (version, "-H", "Accept: text/event-stream", "--oauth2-bearer", ensemble.token)
     with proxy.curl("/v1/events?path=/told", *options) as curl:
         assert curl.stdout.readline()
-        proxy.http.put(znode("/told")).expect(201)
+        proxy.http.put(znode("/told")).expect(200, 201)
         assert any("/told" in line for line in curl.stdout)
         assert proxy.process.terminate() == 0
         assert curl.wait() not in (0, -signal.SIGPIPE)
