@@ -385,6 +385,9 @@ static const unsigned char file_client_json_js[] = {
 static const unsigned char file_client_key_slots_js[] = {
 #embed "../../clients/javascript/client/key-slots.js"
 };
+static const unsigned char file_client_known_nodes_js[] = {
+#embed "../../clients/javascript/client/known-nodes.js"
+};
 static const unsigned char file_client_options_js[] = {
 #embed "../../clients/javascript/client/options.js"
 };
@@ -423,6 +426,12 @@ static const unsigned char file_client_time_js[] = {
 };
 static const unsigned char file_client_token_js[] = {
 #embed "../../clients/javascript/client/token.js"
+};
+static const unsigned char file_client_transport_js[] = {
+#embed "../../clients/javascript/client/transport.js"
+};
+static const unsigned char file_client_znode_js[] = {
+#embed "../../clients/javascript/client/znode.js"
 };
 static const unsigned char file_codemirror_js[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.js"
@@ -521,6 +530,7 @@ static const struct file files[] = {
     {"/client/idle-sessions.js", file_client_idle_sessions_js, sizeof file_client_idle_sessions_js},
     {"/client/json.js", file_client_json_js, sizeof file_client_json_js},
     {"/client/key-slots.js", file_client_key_slots_js, sizeof file_client_key_slots_js},
+    {"/client/known-nodes.js", file_client_known_nodes_js, sizeof file_client_known_nodes_js},
     {"/client/options.js", file_client_options_js, sizeof file_client_options_js},
     {"/client/patch.js", file_client_patch_js, sizeof file_client_patch_js},
     {"/client/platform.js", file_client_platform_js, sizeof file_client_platform_js},
@@ -534,6 +544,8 @@ static const struct file files[] = {
     {"/client/subscriptions.js", file_client_subscriptions_js, sizeof file_client_subscriptions_js},
     {"/client/time.js", file_client_time_js, sizeof file_client_time_js},
     {"/client/token.js", file_client_token_js, sizeof file_client_token_js},
+    {"/client/transport.js", file_client_transport_js, sizeof file_client_transport_js},
+    {"/client/znode.js", file_client_znode_js, sizeof file_client_znode_js},
     {"codemirror.js", file_codemirror_js, sizeof file_codemirror_js},
     {"codemirror.css", file_codemirror_css, sizeof file_codemirror_css},
     {"codemirror-json.js", file_codemirror_json_js, sizeof file_codemirror_json_js},

@@ -18,6 +18,7 @@ export function enveloped(value: unknown, acl?: ACL | undefined): {
 };
 /** @param {string} node @param {string} target @param {Request & Internals} request @returns {Promise<Answer>} */
 export function exchange(node: string, target: string, request: Request & Internals): Promise<Answer>;
+/** @typedef {import('./transport.js').Fields} Fields */
 /**
  * @typedef {object} Request
  * @property {string} [method]
@@ -44,11 +45,13 @@ export function exchange(node: string, target: string, request: Request & Intern
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
- * @property {(headers: Headers) => void} [onHeaders]
+ * @property {(headers: Fields) => void} [onHeaders]
+ * @property {(status: number, headers: Fields) => void} [onHead] Is called for each answer of a node.
+ * @property {boolean} [wantsBytes] A success has `bytes`, and no `text`.
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
- * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string, node: string }} Answer
+ * @typedef {{ status: number, headers: Fields, text: string, bytes: Uint8Array | null, json: any, tag: string, zxid: string, node: string }} Answer
  */
 /**
  * @typedef {object} Shortcut Lets a linearizable read do without the leader, at the node that has answered the last one.
@@ -63,6 +66,7 @@ export type ACL = {
     id: string;
     perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[];
 }[];
+export type Fields = import('./transport.js').Fields;
 export type Request = {
     method?: string | undefined;
     /**
@@ -138,7 +142,15 @@ export type Internals = {
      * Is called before the wait for a new token.
      */
     onRefusedToken?: (() => void) | undefined;
-    onHeaders?: ((headers: Headers) => void) | undefined;
+    onHeaders?: ((headers: Fields) => void) | undefined;
+    /**
+     * Is called for each answer of a node.
+     */
+    onHead?: ((status: number, headers: Fields) => void) | undefined;
+    /**
+     * A success has `bytes`, and no `text`.
+     */
+    wantsBytes?: boolean | undefined;
     /**
      * Is awaited after each round without an answer.
      */
@@ -146,8 +158,9 @@ export type Internals = {
 };
 export type Answer = {
     status: number;
-    headers: Headers;
+    headers: Fields;
     text: string;
+    bytes: Uint8Array | null;
     json: any;
     tag: string;
     zxid: string;

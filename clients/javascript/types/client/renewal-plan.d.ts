@@ -3,8 +3,17 @@
  * open connection. Source: docs/guides/clients.md, "Renewing a session".
  */
 export class RenewalPlan {
-    /** @param {string[]} nodes @param {string} opener The node that has opened the session. @param {number} timeout */
-    constructor(nodes: string[], opener: string, timeout: number);
+    /**
+     * @param {string[]} nodes
+     * @param {string} opener The node that has opened the session.
+     * @param {number} timeout
+     * @param {import('./known-nodes.js').KnownNodes} known
+     */
+    constructor(nodes: string[], opener: string, timeout: number, known: import('./known-nodes.js').KnownNodes);
+    /** @private */
+    private known;
+    /** @private That of the list of members which `nodes` fits. */
+    private tag;
     /** @private The next node comes first. */
     private nodes;
     /** @private */

@@ -2,9 +2,13 @@
 export class Sender {
     /** @param {Options} options */
     constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, keepOrder, values, ...others }: Options);
+    /** The configured addresses. */
     nodes: string[];
-    /** The node that is asked first. */
-    node: string;
+    known: KnownNodes;
+    /** @private The first one is asked first. */
+    private order;
+    /** @private That of the list of members which the orders fit. */
+    private tag;
     /** @private @type {string[] | null} The order for subscriptions and registrations. */
     private randomOrder;
     /** How many writes of this client the nodes have confirmed. */
@@ -44,6 +48,13 @@ export class Sender {
     resources: Set<{
         close(): Promise<void>;
     }>;
+    /** The node that is asked first. */
+    get node(): string;
+    /**
+     * Replaces the addresses by one. The dashboard chooses its node itself.
+     * @param {string} node
+     */
+    moveTo(node: string): void;
     close(): Promise<void>;
     /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
     send(target: string, request?: Request): Promise<Answer>;
@@ -212,4 +223,5 @@ export type Progress = {
      */
     failures: Map<string, AviaryError>;
 };
+import { KnownNodes } from "./known-nodes.js";
 import { AviaryError } from "./error.js";

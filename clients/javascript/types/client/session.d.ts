@@ -1,4 +1,3 @@
-/** @typedef {import('./sender.js').Sender} Sender */
 /** Owns ephemeral znodes. It renews itself until it is closed. */
 export class Session {
     /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
@@ -56,12 +55,19 @@ export class Session {
     /** Stops the renewals, so that the session expires. */
     abandon(): void;
     /**
-     * Deletes the session's ephemerals. If no node answers, they expire by themselves.
+     * Deletes the session's ephemerals. If no node answers, the client goes on trying in the background.
      * @param {{ timeout?: number }} [options] 3 s by default.
      * @returns {Promise<void>}
      */
     close(options?: {
         timeout?: number | undefined;
     } | undefined): Promise<void>;
+    /**
+     * Asks each node once, and again after each pause. The pauses do not keep the program running.
+     * @private
+     * @param {import('./sender.js').Request} request
+     * @param {() => number} elapsed
+     */
+    private closeAfterOutage;
 }
 export type Sender = import('./sender.js').Sender;
