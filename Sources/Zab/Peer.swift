@@ -318,7 +318,9 @@ package struct Peer: Sendable {
             guard leader.handover?.successor == nil else {
                 return drainLog(after: leader.endOfHandover)
             }
-            state.leadershipEnded(wasEstablished: leader.isEstablished)
+            let haveVotesCrossed =
+                error.isPartOfElection && state.now - leader.electedAt < state.timing.finalizeWait
+            state.leadershipEnded(isExcusedOnce: leader.isEstablished || haveVotesCrossed)
             drainLog(after: error)
         }
     }

@@ -201,13 +201,14 @@ package struct PeerState: Sendable {
     }
 
     /// Asks the others to prefer other candidates if no quorum could follow this server, or if it
-    /// has lost its role twice in a short time. Perhaps its network is faulty.
-    mutating func leadershipEnded(wasEstablished: Bool) {
+    /// has lost its role twice in a short time. Perhaps its network is faulty. Votes that have crossed
+    /// are no sign of that. If they counted, a faulty leader with a longer log would win again.
+    mutating func leadershipEnded(isExcusedOnce: Bool) {
         // A failed attempt can take two initLimits. The pause must last until every other voter of
         // a minority has had its attempt. Otherwise two faulty voters would take turns forever.
         let pause = timing.initPeriod * Int64(ensemble.voters.count)
         let isRepeated = lastLeadershipEnd.map { now - $0 < pause } ?? false
-        if !wasEstablished || isRepeated { pausesUntil = now + pause }
+        if !isExcusedOnce || isRepeated { pausesUntil = now + pause }
         lastLeadershipEnd = now
     }
 

@@ -110,6 +110,7 @@ struct Leader: Sendable {
     /// This server's currentEpoch and last zxid when it was elected. A follower must not be ahead
     /// of them.
     let initialEnd: HistoryEnd
+    let electedAt: Milliseconds
     /// The voters whose promises to follow the new epoch count, see `countPromise`.
     var promised: Set<PeerID> = []
     /// How many promises have arrived. The PINGs of `countPromise` contain this number.
@@ -148,6 +149,7 @@ struct Leader: Sendable {
 
     init(_ state: inout PeerState) {
         initialEnd = state.end
+        electedAt = state.now
         // The next change of the members must have a higher version, even if all data were lost.
         let epochOfMembers = state.memberships?.newest.version.epoch ?? 0
         let highestEpoch = max(state.acceptedEpoch, state.highestPromiseHeard, epochOfMembers)
