@@ -5,6 +5,7 @@ from ._blocking import Aviary
 from ._client import AsyncAviary
 from ._config import AsyncConfig, Config
 from ._coordination import Lock
+from ._http import Response
 from ._registration import AsyncRegistration, Registration
 from ._session import Session
 from ._values import ACLEntry, AviaryError, Document, Event, Operation, Stat, Written, Znode
@@ -22,6 +23,7 @@ __all__ = [
     "Lock",
     "Operation",
     "Registration",
+    "Response",
     "Session",
     "Stat",
     "Written",

@@ -1,4 +1,7 @@
-"""The blocking client. It runs the one for asyncio in a thread, so both follow the same rules."""
+"""The blocking client. It runs the code of the one for asyncio, so both follow the same rules.
+
+A call runs in its caller's thread. Sessions and subscriptions run in an event loop of the client.
+"""
 
 import asyncio
 import os
@@ -7,7 +10,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager, suppress
 from functools import wraps
-from typing import Any, Concatenate, ParamSpec, Self, TypeVar, Unpack
+from typing import Any, Concatenate, Literal, ParamSpec, Self, TypeVar, Unpack
 
 from ._client import NO_FENCE, AsyncAviary
 from ._config import Config
@@ -15,8 +18,10 @@ from ._connection import Options, Values
 from ._coordination import Lock
 from ._registration import AsyncRegistration, Registration
 from ._reusable import Reusable
+from ._subscriptions import changes
 from ._tasks import cancel
-from ._values import ACLEntry, ClosedError, Written, Znode
+from ._values import ACLEntry, ClosedError, Event, Written, Znode
+from ._waiting import run_blocking
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -27,7 +32,7 @@ def _call(
 ) -> Callable[Concatenate["Aviary", P], T]:
     @wraps(method)
     def call(self: "Aviary", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self._loop.run(method(self._client, *args, **kwargs))
+        return run_blocking(method(self._client, *args, **kwargs), self._client._sender.lifetime)
 
     return call
 
@@ -37,17 +42,19 @@ def _iterate(
 ) -> Callable[Concatenate["Aviary", P], Iterator[T]]:
     @wraps(method)
     def iterate(self: "Aviary", /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
-        items = method(self._client, *args, **kwargs)
-        with suppress(StopAsyncIteration, ClosedError):
-            while True:
-                locks = [lock for lock, owner in self._locks.copy().items() if owner == _caller()]
-                yield self._loop.run(_next(items, locks))
+        yield from self._items(method(self._client, *args, **kwargs))
 
     return iterate
 
 
 def _caller() -> tuple[int, int]:
     return os.getpid(), threading.get_ident()
+
+
+def _require_held(locks: list[Lock]) -> None:
+    for lock in locks:
+        if not lock.held:
+            raise lock._error()
 
 
 async def _next(items: AsyncGenerator[T, None], locks: list[Lock]) -> T:
@@ -57,9 +64,7 @@ async def _next(items: AsyncGenerator[T, None], locks: list[Lock]) -> T:
     task = asyncio.ensure_future(anext(items))
     try:
         while not task.done():
-            for lock in locks:
-                if not lock.held:
-                    raise lock._error()
+            _require_held(locks)
             await asyncio.wait([task], timeout=0.1)
         return task.result()
     finally:
@@ -167,6 +172,31 @@ class Aviary:
             self._client.register(path, value, session_timeout=session_timeout, acl=acl)
         )
 
+    def events(
+        self,
+        path: str,
+        *,
+        since: str | None = None,
+        scope: Literal["node", "children", "subtree"] = "subtree",
+    ) -> Iterator[Event]:
+        """Like `AsyncAviary.events`."""
+        sender = self._client._sender
+        for page in self._items(changes(sender, path, since, scope)):
+            for event in page:
+                if sender.lifetime.is_over:
+                    return
+                if self._locks:
+                    _require_held(self._own_locks())
+                yield event
+
+    def _items(self, items: AsyncGenerator[T, None]) -> Iterator[T]:
+        with suppress(StopAsyncIteration, ClosedError):
+            while True:
+                yield self._loop.run(_next(items, self._own_locks()))
+
+    def _own_locks(self) -> list[Lock]:
+        return [lock for lock, owner in self._locks.copy().items() if owner == _caller()]
+
     def _reusable(self, context: AbstractAsyncContextManager[Any]) -> Reusable[Any]:
         return Reusable(lambda: self._block(context))
 
@@ -205,7 +235,6 @@ class Aviary:
     leader = _call(AsyncAviary.leader)
     live = _iterate(AsyncAviary.live)
     leaders = _iterate(AsyncAviary.leaders)
-    events = _iterate(AsyncAviary.events)
     session = _enter(AsyncAviary.session)
     lock = _enter(AsyncAviary.lock)
     elect = _enter(AsyncAviary.elect)

@@ -3,17 +3,18 @@
 import asyncio
 import json
 import os
+import string
 import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from inspect import isawaitable
 from pathlib import Path
 from typing import Any, Literal, Self, TypedDict, Unpack
-
-import httpx
+from urllib.parse import quote
 
 from ._cache import Cache
 from ._config import AsyncConfig
+from ._http import Response
 from ._connection import Connection, Options, Request, Values, escape
 from ._coordination import Lock, hold
 from ._defaults import Decoder
@@ -39,9 +40,9 @@ from ._values import (
     bytes_of,
     check_value,
     enveloped,
-    expecting,
     with_parents,
 )
+from ._waiting import sleep
 
 
 class _NoFence(str):
@@ -73,10 +74,10 @@ class AsyncAviary:
     def __init__(self, nodes: Sequence[str] | str | None = None, **options: Unpack[Options]):
         if unknown := options.keys() - Options.__optional_keys__:
             raise TypeError(f"unknown arguments: {sorted(unknown)}")
-        self._connection = Connection(nodes, options)
+        self._loop = Loop()
+        self._connection = Connection(nodes, options, self._loop)
         self._sender = Sender(self._connection, options.get("timeout", 10))
         self._idle = IdleSessions(self._sender)
-        self._loop = Loop()
         weakref.finalize(self, self._loop.stop).atexit = False
 
     async def __aenter__(self) -> Self:
@@ -96,14 +97,15 @@ class AsyncAviary:
 
     async def request(
         self, method: str, target: str, body: Any = None, headers: Mapping[str, str] | None = None
-    ) -> httpx.Response:
+    ) -> Response:
         """Sends any request, such as GET `/v1/cluster`, and returns the answer.
 
         `body` is text, bytes or a value for JSON. A write is not repeated if it may have arrived,
         unless `headers` has an `Idempotency-Key`. A status from 400 is an `AviaryError`.
         """
         _refuse_empty(headers or {}, "If-Match", "If-None-Match", "Aviary-Fence")
-        return await self._sender.send(Request(method, target, {}, headers or {}, body))
+        target = quote(target, safe=string.punctuation)
+        return await self._sender.send(Request(method.upper(), target, {}, headers or {}, body))
 
     async def get(self, path: str, *, local: bool = False) -> Znode | None:
         """Returns the znode `path`, or None if it does not exist. `local` needs no quorum."""
@@ -288,8 +290,9 @@ class AsyncAviary:
 
         Fails with `cursor-expired` if the history no longer has the next one.
         """
-        async for event in changes(self._sender, path, since, scope):
-            yield event
+        async for page in changes(self._sender, path, since, scope):
+            for event in page:
+                yield event
 
     def session(self, timeout: float = 20) -> AbstractAsyncContextManager[Session]:
         """Gives a block a session for ephemerals. It expires `timeout` after its last renewal."""
@@ -312,7 +315,7 @@ class AsyncAviary:
         Each `with` of the result is a new contender, so the lock is not reentrant.
         """
         body = {"mode": "shared" if shared else "exclusive", "queue": wait != 0, "value": value}
-        # httpx sends a body in a packet of its own, and a node needs none for its defaults.
+        # A node needs no body for its defaults.
         is_default = body == {"mode": "exclusive", "queue": True, "value": ""}
         request = Request("POST", "/v1/locks" + escape(path), body=None if is_default else body)
         return AsyncReusable(lambda: hold(self._idle, request, path, wait, session_timeout))
@@ -409,13 +412,16 @@ class AsyncAviary:
             is_conflict = error.code in ("precondition-failed", "node-exists", "no-node")
             if not is_conflict or error.outcome != "not-applied":
                 raise
-        await asyncio.sleep(pause(turn) / 10)
+        await sleep(pause(turn) / 10)
         return None
 
-    async def _read(self, kind: str, path: str, local: bool, **query: Any) -> httpx.Response | None:
+    async def _read(self, kind: str, path: str, local: bool, **query: Any) -> Response | None:
         query["consistency"] = "local" if local else "linearizable"
-        with expecting("no-node"):
+        try:
             return await self._sender.send(Request("GET", f"/v1/{kind}{escape(path)}", query))
+        except AviaryError as error:
+            if error.code != "no-node":
+                raise
         return None
 
     async def _write(
@@ -444,7 +450,7 @@ def _refuse_empty(options: Mapping[str, object], *names: str) -> None:
             raise ValueError(f"{name} is {options[name]!r}; leave it out to write without it")
 
 
-def _written(answer: httpx.Response) -> Written:
+def _written(answer: Response) -> Written:
     found = answer.json() if answer.content else {}
     return Written(answer.headers["Aviary-Zxid"], found.get("path"), found.get("results", []))
 

@@ -5,14 +5,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-import httpx
-
 from ._cache import Cache, State, best_first
-from ._connection import Request, escape
+from ._connection import Request, escape, log
+from ._http import Response
 from ._json import copied, is_same
 from ._reader import Reader, document_of
 from ._sender import Sender, source_of
-from ._connection import log
 from ._tasks import Lifetime
 from ._threads import in_thread
 from ._time import Stopwatch, pause
@@ -111,7 +109,7 @@ class Follower:
         if not self.is_loaded:
             await in_thread(self._forget)
 
-    async def _ask(self, reader: Reader, waits: bool) -> httpx.Response | None:
+    async def _ask(self, reader: Reader, waits: bool) -> Response | None:
         if waits:
             return await reader.read(waits, timeout=0)
         if self.is_loaded or self._has_heard_quorum:
@@ -134,7 +132,7 @@ class Follower:
     async def _state(
         self,
         sender: Sender,
-        answer: httpx.Response,
+        answer: Response,
         document: Any,
         earlier: State | None = None,
     ) -> State:

@@ -5,9 +5,8 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-import httpx
-
 from ._connection import Request, Shortcut
+from ._http import Response
 from ._json import loads, patched
 from ._sender import Sender, source_of
 from ._values import AviaryError, expecting, tag_of
@@ -26,7 +25,7 @@ class Reader:
         self._has_patches = target.startswith("/v1/documents")
         self._shortcut: Shortcut | None = None
 
-    async def read(self, waits: bool, timeout: float | None = math.inf) -> httpx.Response | None:
+    async def read(self, waits: bool, timeout: float | None = math.inf) -> Response | None:
         """Updates `tag` and `document`. Returns the answer, or None for a missing resource."""
         shortcut, self._shortcut, writes = self._shortcut, None, self.sender.writes
         request = replace(self._request, headers={"If-None-Match": self.tag})
@@ -52,7 +51,7 @@ class Reader:
         self.document = None
         return None
 
-    def _whole(self, answer: httpx.Response) -> Any:
+    def _whole(self, answer: Response) -> Any:
         """None after a patch that cannot be used."""
         if not answer.headers.get("Content-Type", "").startswith(_PATCH):
             return document_of(answer)
@@ -63,7 +62,7 @@ class Reader:
         return None
 
 
-def document_of(answer: httpx.Response) -> Any:
+def document_of(answer: Response) -> Any:
     try:
         return loads(answer.content)
     except (ValueError, RecursionError) as error:

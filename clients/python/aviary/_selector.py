@@ -1,25 +1,24 @@
 """Lets an event loop in a thread live with forks and with gevent."""
 
 import os
-import select
 import selectors
 import sys
 from _thread import RLock
 from contextlib import suppress
 from typing import Any
 
-from ._threads import gevent
-
 # A forked process would share an epoll with its parent.
 if sys.platform == "win32" or not hasattr(selectors, "PollSelector"):
-    from selectors import SelectSelector as _Base
+    from selectors import SelectSelector as SocketSelector
 else:
-    from selectors import PollSelector as _Base  # type: ignore[assignment]
+    from selectors import PollSelector as SocketSelector  # type: ignore[assignment]
+
+__all__ = ["Selector", "SocketSelector"]
 
 _running: set["Selector"] = set()
 
 
-class Selector(_Base):
+class Selector(SocketSelector):
     """Holds up forks while its loop works, because the loop may hold a lock, as for an import."""
 
     def __init__(self) -> None:
@@ -38,14 +37,6 @@ class Selector(_Base):
     def select(self, timeout: float | None = None) -> Any:
         self.busy.release()
         try:
-            if gevent():
-                # anyio's worker threads are now greenlets, which run only during this call.
-                keys = self.get_map().values()
-                reads = [key.fd for key in keys if key.events & selectors.EVENT_READ]
-                writes = [key.fd for key in keys if key.events & selectors.EVENT_WRITE]
-                reads, writes, _ = select.select(reads, writes, [], timeout)
-                ready = [(self.get_key(each), selectors.EVENT_READ) for each in reads]
-                return ready + [(self.get_key(each), selectors.EVENT_WRITE) for each in writes]
             return super().select(timeout)
         finally:
             self.busy.acquire()

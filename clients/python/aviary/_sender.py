@@ -6,19 +6,19 @@ import itertools
 import math
 import os
 import random
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, suppress
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-import httpx
-
 from ._connection import Connection, Request, finite, log
+from ._http import Response
 from ._key import USUAL_RETENTION, Key
 from ._slots import Slots
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause
 from ._token import LONGEST_TOKEN_WAIT
 from ._values import AviaryError, ClosedError, Outcome, expecting
+from ._waiting import Interrupted, is_blocking, sleep
 
 # For how long a write is repeated at most.
 _LONGEST_WRITE = USUAL_RETENTION / 2
@@ -28,7 +28,7 @@ ALLOWANCE = 3
 _LASTING = ("held", "no-space", "too-many-keys")
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Source:
     node: str
     is_first_attempt: bool
@@ -36,8 +36,8 @@ class Source:
     """The time since the attempt was sent."""
 
 
-def source_of(answer: httpx.Response) -> Source:
-    source: Source = answer.extensions["aviary.source"]
+def source_of(answer: Response) -> Source:
+    source: Source = answer._source
     return source
 
 
@@ -49,7 +49,7 @@ class _Tally:
     has_reported_crowd: bool = False
 
 
-@dataclass
+@dataclass(slots=True)
 class _Call:
     """What the attempts at one request have shown so far."""
 
@@ -131,23 +131,29 @@ class Sender:
         self.lifetime.end()
         own = [close for close, pid in self.sessions.copy().items() if pid == os.getpid()]
         await asyncio.gather(*(close() for close in own))
-        await self._connection.pools.close()
+        self._connection.pools.close()
 
-    async def send(self, request: Request, timeout: float | None = None) -> httpx.Response:
+    async def send(self, request: Request, timeout: float | None = None) -> Response:
         """Asks the nodes in turn for `timeout` seconds, or each one once if that is 0."""
+        limit = self.timeout if timeout is None else timeout
+        perform = self._wait_or_poll if request.subscribes else self.deliver
         try:
-            async with self.lifetime.during():
-                limit = self.timeout if timeout is None else timeout
-                if request.subscribes:
-                    return await self._wait_or_poll(request, limit)
-                return await self.deliver(request, limit)
+            if not is_blocking():
+                async with self.lifetime.during():
+                    return await perform(request, limit)
+            if self.lifetime.is_over:
+                raise ClosedError.make()
+            try:
+                return await perform(request, limit)
+            except Interrupted:
+                raise ClosedError.make("unknown") from None
         except AviaryError as error:
             error._fence = request.headers.get("Aviary-Fence")
             if isinstance(error, ClosedError) and request.method == "GET":
                 error.outcome = "not-applied"
             raise
 
-    async def _wait_or_poll(self, request: Request, timeout: float) -> httpx.Response:
+    async def _wait_or_poll(self, request: Request, timeout: float) -> Response:
         """If a node has no room for the wait, waits here instead, and then asks without a wait."""
         while True:
             with expecting("busy"):
@@ -157,14 +163,14 @@ class Sender:
                     "A node has no room for more waiting requests, so changes may arrive 10 s late."
                 )
                 self._tally.has_reported_crowd = True
-            await asyncio.sleep(random.SystemRandom().uniform(8, 10))
+            await sleep(random.SystemRandom().uniform(8, 10))
             request = replace(request, wait=0)
 
-    async def persist(self, request: Request) -> httpx.Response:
+    async def persist(self, request: Request) -> Response:
         """Like `send`, but waits for the end of an outage."""
         return await self.send(request, math.inf)
 
-    async def deliver(self, request: Request, timeout: float) -> httpx.Response:
+    async def deliver(self, request: Request, timeout: float) -> Response:
         """Like `send`, but goes on while the client closes."""
         if (own_key := request.headers.get("Idempotency-Key")) and not request.key:
             key = Key(own_key)
@@ -188,12 +194,12 @@ class Sender:
                 log.warning("Aviary keeps trying: %s", call.error().detail)
                 has_warned = True
             # A long pause must leave time for a last round.
-            await asyncio.sleep(min(pause(turn), call.left - 0.5 if call.left > 1 else call.left))
+            await sleep(min(pause(turn), call.left - 0.5 if call.left > 1 else call.left))
             if call.left <= 0.01:
                 break
         raise call.error()
 
-    async def once(self, request: Request) -> httpx.Response:
+    async def once(self, request: Request) -> Response:
         """Sends a write with an idempotency key, and finds out its outcome if that is possible."""
         slot = self._key_slots.take(owner=(os.getpid(), self.token.headers()))
         text = slot.new_header()
@@ -201,7 +207,7 @@ class Sender:
         self._key_slots.keep_if_offered(slot, answer.headers)
         return answer
 
-    async def _send_keyed(self, request: Request, text: str, key: Key) -> httpx.Response:
+    async def _send_keyed(self, request: Request, text: str, key: Key) -> Response:
         age = Stopwatch()
         request = replace(request, headers={**request.headers, "Idempotency-Key": text}, key=key)
         timeout = min(self.timeout, _LONGEST_WRITE)
@@ -220,9 +226,9 @@ class Sender:
                 error.detail += f" The write may or may not have happened; {key.advice}."
             if error.outcome == "applied":
                 error.detail += " The write has happened, but its response is lost."
-                with suppress(AviaryError, TimeoutError):
-                    async with asyncio.timeout(end - age.elapsed):
-                        return await self.send(request, ALLOWANCE)
+                with suppress(AviaryError):
+                    left = max(end - age.elapsed, 0.01)
+                    return await self.send(replace(request, is_applied=True), left)
             raise
 
     async def _cancel(self, key: Key, timeout: float) -> Outcome:
@@ -234,39 +240,33 @@ class Sender:
             return "applied" if error.code == "already-committed" else "unknown"
         return "unknown" if request.is_expired else "not-applied"
 
-    @asynccontextmanager
-    async def _permit(self, call: _Call) -> AsyncIterator[None]:
+    async def _take_turn(self, call: _Call) -> Callable[[], None] | None:
+        """Queues a short request. Returns the function that ends its turn."""
         may_wait = call.request.wait or call.request.first_wait and not call.failures
         if may_wait or call.request.urgent:
-            yield
-            return
-        semaphore = (await self._connection.pools.current()).semaphore
+            return None
+        pool = self._connection.pools.current()
+        if is_blocking():
+            if not pool.blocking_semaphore.acquire(call.left):
+                raise call.error()
+            return pool.blocking_semaphore.release
         try:
-            async with asyncio.timeout(finite(call.left)):
-                await semaphore.acquire()
+            async with asyncio.timeout(finite(call.left) if pool.semaphore.locked() else None):
+                await pool.semaphore.acquire()
         except TimeoutError:
             raise call.error() from None
-        try:
-            yield
-        finally:
-            semaphore.release()
+        return pool.semaphore.release
 
     async def _round_with_new_tokens(
         self, call: _Call, turn: int, is_patient: bool
-    ) -> httpx.Response | None:
+    ) -> Response | None:
         """After a 401, repeats the round if there is a new token."""
         await self.token.prepare()
         refused_for: Stopwatch | None = None
         while True:
             sent = self.token.headers()
             try:
-                async with self._permit(call):
-                    ensemble = self.known.ensemble
-                    answer = await self._round(call, turn)
-                    if answer or self.known.ensemble == ensemble or not call.has_met_stranger:
-                        return answer
-                    # The nodes have refused only the name of the ensemble.
-                    return await self._round(call, turn)
+                return await self._round_in_turn(call, turn)
             except AviaryError as error:
                 self.token.has_worked |= error.code == "no-node"
                 if error.code != "unauthenticated" or error.outcome != call.outcome:
@@ -279,7 +279,20 @@ class Sender:
                 if not await self.token.changes(sent, wait - refused_for.elapsed):
                     raise
 
-    async def _round(self, call: _Call, turn: int) -> httpx.Response | None:
+    async def _round_in_turn(self, call: _Call, turn: int) -> Response | None:
+        release = await self._take_turn(call)
+        try:
+            ensemble = self.known.ensemble
+            answer = await self._round(call, turn)
+            if answer or self.known.ensemble == ensemble or not call.has_met_stranger:
+                return answer
+            # The nodes have refused only the name of the ensemble.
+            return await self._round(call, turn)
+        finally:
+            if release:
+                release()
+
+    async def _round(self, call: _Call, turn: int) -> Response | None:
         request = call.request
         is_keyed = "Idempotency-Key" in request.headers
         repeatable = request.repeatable or is_keyed or request.method == "GET"
@@ -300,10 +313,9 @@ class Sender:
                     break
                 age = Stopwatch()
                 # Cutting a write short would make its outcome unknown.
-                answer = await self._attempt(
-                    node, call, patience, max(left, 1) if is_write else left
-                )
-                answer.extensions["aviary.source"] = Source(node, not call.failures, age)
+                limit = max(left, 1) if is_write and not request.is_applied else left
+                answer = await self._attempt(node, call, patience, limit)
+                answer._source = Source(node, not call.failures, age)
                 self.token.has_worked = True
                 if request.method != "GET" and not request.is_renewal:
                     self._tally.writes += 1
@@ -328,9 +340,7 @@ class Sender:
                 self.known.note_failed_round()
         return None
 
-    async def _attempt(
-        self, node: str, call: _Call, patience: float, limit: float
-    ) -> httpx.Response:
+    async def _attempt(self, node: str, call: _Call, patience: float, limit: float) -> Response:
         request, shortcut = call.request, call.request.shortcut
         if request.first_wait and not call.failures:
             request = replace(request, wait=request.first_wait)
@@ -367,9 +377,7 @@ class Sender:
             if _is_temporary(error, repeatable=True) and not is_page:
                 raise AviaryError(error.code, error.detail, retryable=True) from None
 
-    async def _ask(
-        self, node: str, request: Request, patience: float, limit: float
-    ) -> httpx.Response:
+    async def _ask(self, node: str, request: Request, patience: float, limit: float) -> Response:
         answer = await self._connection.exchange(node, request, patience, limit)
         self._heard[node] = Stopwatch()
         # A node without a leader learns of no changes.

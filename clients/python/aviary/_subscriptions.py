@@ -23,18 +23,25 @@ async def states(sender: Sender, target: str, **query: str) -> AsyncGenerator[An
 
 async def changes(
     sender: Sender, path: str, since: str | None, scope: str
-) -> AsyncGenerator[Event, None]:
+) -> AsyncGenerator[list[Event], None]:
+    """The events, a page at a time."""
     wait, spread = 0, sender.spread()
     with expecting("closed"):
         while True:
-            query = {"path": path, "scope": scope, "since": since, "include": "value"}
+            query = {
+                "path": path,
+                "scope": scope,
+                "since": since,
+                "include": "value",
+                "limit": 5000,
+            }
             # At another node, "now" could be before the client's last write.
             via = sender if sender.writes and not since else spread
             request = Request("GET", "/v1/events", query, wait=wait, subscribes=bool(wait))
             page = (await via.persist(request)).json()
             since, wait = page["next"], 10
-            for each in page["events"]:
-                yield Event(
+            yield [
+                Event(
                     each["path"],
                     bytes_of(each),
                     each["type"],
@@ -42,3 +49,5 @@ async def changes(
                     each.get("stat"),
                     "forgotten" in each,
                 )
+                for each in page["events"]
+            ]

@@ -20,7 +20,7 @@ async def beside(*works: Coroutine[Any, Any, None]) -> AsyncIterator[None]:
 
 
 async def cancel(tasks: Collection[asyncio.Task[Any]]) -> None:
-    """Ends tasks. One cancellation can get lost if httpx connects at the same moment."""
+    """Ends tasks, also those that wait again after their first cancellation."""
     while running := [task for task in tasks if task.cancel()]:
         await asyncio.wait(running, timeout=0.2)
 

@@ -101,7 +101,11 @@ class Waiter:
         else:
             self._hub.loop.run_callback_threadsafe(self._lock.release)
 
+    def wait_for(self, seconds: float) -> bool:
+        """Returns whether it was woken."""
+        return bool(self._lock.acquire(timeout=seconds))
+
     def wait(self, unless: Callable[[], bool]) -> None:
         # Without a timer, gevent would take the wait for a deadlock.
-        while not self._lock.acquire(timeout=0.5) and not unless():
+        while not self.wait_for(0.5) and not unless():
             pass

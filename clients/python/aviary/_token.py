@@ -8,17 +8,20 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
+from ._loop import Loop
 from ._time import Stopwatch
 from ._token_function import GetToken, TokenFunction, expiry_of
 from ._values import AviaryError
+from ._waiting import is_blocking, outside_blocking_call, sleep
 
 # For how many seconds a running subscription or session waits for a new token in its file.
 LONGEST_TOKEN_WAIT = 30
 
 
 class Token:
-    def __init__(self, given: str | GetToken) -> None:
-        """`given` is a token, @FILE, or a function."""
+    def __init__(self, given: str | GetToken, loop: Loop) -> None:
+        """`given` is a token, @FILE, or a function. For a blocking call, that runs in `loop`."""
+        self._loop = loop
         self._function = None if isinstance(given, str) else TokenFunction(given)
         source = given if isinstance(given, str) else ""
         self._file = Path(source[1:]).absolute() if source.startswith("@") else None
@@ -42,11 +45,17 @@ class Token:
                 raise AviaryError("unauthenticated", text) from self._failure
         # Nodes accept the token for another minute, so no request waits for the next one.
         elif time.time() >= self._expiry and (not self._renewal or self._renewal.done()):
+            if is_blocking():
+                with outside_blocking_call():
+                    return self._loop.start(self.prepare)
             self._renewal = asyncio.create_task(self._call_function())
 
     async def _call_function(self) -> None:
         if not self._function:
             return
+        if is_blocking():
+            with outside_blocking_call():
+                return self._loop.run(self._call_function())
         result = await self._function.result()
         if isinstance(result, str):
             self._text = result
@@ -76,7 +85,7 @@ class Token:
                 self._reported = refused
                 text = "The token in %s is refused. Waiting %s s for a new one."
                 logging.getLogger("aviary").warning(text, self._file or "use", round(within))
-            await asyncio.sleep(0.25)
+            await sleep(0.25)
         return True
 
     def headers(self) -> dict[str, str]:

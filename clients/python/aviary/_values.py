@@ -4,9 +4,10 @@ import base64
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, Literal, Required, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
-import httpx
+if TYPE_CHECKING:
+    from ._http import Response
 
 Outcome = Literal["not-applied", "applied", "unknown"]
 
@@ -108,7 +109,7 @@ def check_value(value: object) -> None:
         raise TypeError(f"a value is str or bytes, not {type(value).__name__}")
 
 
-def tag_of(answer: httpx.Response) -> str:
+def tag_of(answer: "Response") -> str:
     if "ETag" not in answer.headers:
         raise AviaryError("not-aviary", "A proxy has removed the ETag of the answer.")
     return answer.headers["ETag"]

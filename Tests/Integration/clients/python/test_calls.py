@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from aviary import AsyncAviary, Aviary, AviaryError, _coordination
+from aviary._connection import Request
 from aviary._json import dumps, loads
 from aviary._time import pause
 from harness.waiting import eventually
@@ -89,7 +90,7 @@ def test_parallel_reads_share_connections_and_log_nothing(url, caplog):
     async def main():
         async with AsyncAviary(url, timeout=60) as client:
             await asyncio.gather(*(client.get("/") for _ in range(100)))
-            return len((await client._connection.pools.current())._all)
+            return len(client._connection.pools.current()._idle[url, False])
 
     with caplog.at_level(logging.INFO):
         assert asyncio.run(main()) <= 16
@@ -200,5 +201,6 @@ def test_a_lock_decorates_a_function(client, path):
 
 
 def test_a_header_of_the_caller_replaces_the_usual_one_in_any_case(client):
-    answer = client.request("GET", "/v1/cluster", headers={"user-agent": "mine"})
-    assert answer.request.headers.get_list("User-Agent") == ["mine"]
+    request = Request("GET", "/v1/cluster", headers={"user-agent": "mine"})
+    head, _ = client._client._connection._message("http://127.0.0.1:1", request, 1)
+    assert [line for line in head.lower().split(b"\r\n") if b"agent" in line] == [b"user-agent: mine"]

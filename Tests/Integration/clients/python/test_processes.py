@@ -165,19 +165,44 @@ assert not imported, imported
 """)
 
 
-def test_the_work_for_a_subscription_does_not_grow_with_the_others(run):
+def test_a_blocking_call_needs_no_thread(run):
     run("""
-import asyncio, httpcore
-from aviary import AsyncAviary
-visits, is_idle = [], httpcore.AsyncHTTPConnection.is_idle
-httpcore.AsyncHTTPConnection.is_idle = lambda self: visits.append(1) or is_idle(self)
-async def main():
-    async with AsyncAviary() as client:
-        streams = [client.live(path) for _ in range(50)]
-        await asyncio.gather(*map(anext, streams))
-        await asyncio.gather(*map(anext, streams), client.set(path + "/n", "1"))
-asyncio.run(main())
-assert 0 < len(visits) < 50 * 50, len(visits)
+import os
+from aviary import Aviary
+client = Aviary(os.environ["AVIARY_ENDPOINTS"].replace("localhost", "127.0.0.1"))
+client.update(path, lambda _: "x")
+assert client.get(path).text == "x" and len(os.listdir("/proc/self/task")) == 1
+""")
+
+
+@pytest.mark.parametrize("patch", ["", PATCH.format(True)], ids=["threads", "gevent"])
+def test_many_blocking_callers_take_turns(run, patch):
+    run(f"""
+{patch}
+import os
+from concurrent.futures import ThreadPoolExecutor
+from aviary import Aviary
+client = Aviary(timeout=60)
+client.set(path, "x")
+before = len(os.listdir("/proc/self/fd"))
+with ThreadPoolExecutor(100) as callers:
+    assert {{each.text for each in callers.map(client.get, [path] * 1000)}} == {{"x"}}
+assert len(os.listdir("/proc/self/fd")) <= before + 20
+""")
+
+
+def test_closing_ends_a_blocking_call(run):
+    run("""
+import socket, threading
+from aviary import Aviary, AviaryError
+with socket.create_server(("127.0.0.1", 0)) as silent:
+    client = Aviary(f"127.0.0.1:{silent.getsockname()[1]}", timeout=None)
+    threading.Thread(target=lambda: [silent.accept(), client.close()]).start()
+    try:
+        client.set(path, "x")
+    except AviaryError as error:
+        ending = error.code, error.outcome
+assert ending == ("closed", "unknown"), ending
 """)
 
 

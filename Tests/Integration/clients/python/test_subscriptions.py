@@ -3,10 +3,10 @@
 import json
 from pathlib import Path
 
-import httpx
 import pytest
 from aviary import Aviary, AviaryError
 from aviary._connection import Connection
+from aviary._http import Headers, Response
 from aviary._json import copied, dumps, is_same, loads, patched
 
 NODES = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
@@ -16,7 +16,7 @@ PATCHES = json.loads((Path(__file__).parents[1] / "patches.json").read_text())
 def answer(number, text="{}", kind="json", status=200):
     headers = {"ETag": f'"{number}"', "Aviary-Zxid": str(number)}
     headers["Content-Type"] = f"application/{kind}"
-    return httpx.Response(status, headers=headers, content=text)
+    return Response(status, Headers({k.lower(): v for k, v in headers.items()}), text.encode())
 
 
 @pytest.fixture

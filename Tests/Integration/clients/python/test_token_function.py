@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import jwt
 import pytest
 from aviary import AviaryError
+from aviary._loop import Loop
 from aviary._token import Token
 
 
@@ -21,14 +22,14 @@ def test_requests_share_the_calls_of_a_token_function():
         return result
 
     async def use():
-        token = Token(get_token)
+        token = Token(get_token, Loop())
         await asyncio.gather(token.prepare(), token.prepare())
         refused = token.headers()
         assert refused == {"Authorization": "Bearer first"}
         assert all(await asyncio.gather(token.changes(refused, 60), token.changes(refused, 60)))
         assert token.headers() == {"Authorization": "Bearer second"}
         with pytest.raises(AviaryError, match="returned no text"):
-            await Token(lambda: None).prepare()
+            await Token(lambda: None, Loop()).prepare()
 
     asyncio.run(use())
 
@@ -37,7 +38,7 @@ def test_an_expiring_token_is_replaced_before_a_refusal():
     results = [jwt.encode({"exp": 1}, None, "none"), "second"]
 
     async def use():
-        token = Token(lambda: results.pop(0))
+        token = Token(lambda: results.pop(0), Loop())
         async with asyncio.timeout(60):
             while token.headers() != {"Authorization": "Bearer second"}:
                 await token.prepare()
@@ -52,7 +53,8 @@ def test_an_expiring_token_is_replaced_before_a_refusal():
     [(str, "expired", True), (str, "issuer", False), (str, None, False), ("text", None, True)],
 )
 def test_only_useless_tokens_of_a_function_share_one_wait(source, check, restarts):
-    assert Token(source).restarts_wait(AviaryError("unauthenticated", "", check=check)) == restarts
+    refusal = AviaryError("unauthenticated", "", check=check)
+    assert Token(source, Loop()).restarts_wait(refusal) == restarts
 
 
 @pytest.mark.parametrize("state", ["full", "shut down"])
@@ -69,7 +71,7 @@ def test_a_token_function_needs_no_executor_and_sees_context_variables(state: st
             # All executors refuse work once the main thread has returned.
             executor.shutdown()
         variable.set("first")
-        token = Token(variable.get)
+        token = Token(variable.get, Loop())
         try:
             await token.prepare()
         finally:
