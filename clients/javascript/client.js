@@ -85,7 +85,8 @@ export class Aviary {
    */
   async request(target, request) {
     refuseEmptyConditions(request?.headers ?? {})
-    return this.sender.send(target, request)
+    const { status, headers, text, json, tag, zxid, node } = await this.sender.send(target, request)
+    return { status, headers: new Headers([...headers]), text, json, tag, zxid, node }
   }
 
   /**
@@ -327,10 +328,10 @@ export class Aviary {
   register(path, value = '', options = {}) { return register(this, path, value, options) }
 
   /** @private @param {string} resource @param {string} path @param {Reading} options */
-  read(resource, path, { local, signal, ...others } = {}, query = {}) {
+  async read(resource, path, { local, signal, ...others } = {}, query = {}) {
     refuseUnknown(others)
-    return this.request(`/v1/${resource}${escapePath(path)}`, { query: { ...query, consistency: local ? 'local' : 'linearizable' }, signal })
-      .catch(expecting('no-node'))
+    const request = { query: { ...query, consistency: local ? 'local' : 'linearizable' }, signal, wantsBytes: 'raw' in query }
+    return this.sender.send(`/v1/${resource}${escapePath(path)}`, request).catch(expecting('no-node'))
   }
 
   /** @private @param {string} method @param {string} path @param {object} value @param {Writing & Form} options */

@@ -54,14 +54,8 @@ def test_readers():
     run(PROGRAMS, "node", "readers.mjs")
 
 
-@pytest.mark.parametrize("fetch", ["real", "imitated"])
-def test_no_request_outlives_its_abort(fetch: str) -> None:
-    if (
-        fetch == "imitated"
-        and int(run(PROGRAMS, "node", "-p", "parseInt(process.versions.node)")) > 22
-    ):
-        pytest.skip("the dispatchers of later versions may differ from those of Node 18")
-    run(PROGRAMS, "timeout", "60", "node", "--expose-gc", "aborts.mjs", fetch)
+def test_no_request_outlives_its_abort() -> None:
+    run(PROGRAMS, "timeout", "60", "node", "--expose-gc", "aborts.mjs")
 
 
 def test_calls(node):

@@ -140,7 +140,7 @@ export class Bell {
       if (line.path) this.ring(line.zxid, line.path)
     }
     // A node without a leader learns of no changes. The subscriptions then ask the others, or notice the outage.
-    const onHeaders = (/** @type {Headers} */ headers) => headers.get('Aviary-Role') === 'looking' && this.ring('')
+    const onHeaders = (/** @type {Pick<Headers, 'get' | 'has'>} */ headers) => headers.get('Aviary-Role') === 'looking' && this.ring('')
     const request = { query, signal, onLine, onHeaders, spreads: true, timeout: 0, patience: 3000, headers: { Accept: 'application/x-ndjson' } }
     const noteEnd = (/** @type {import('./exchange.js').Answer} */ answer) => {
       if (answer.headers.get('Aviary-Role') !== 'looking') this.age = age

@@ -2,8 +2,10 @@
 
 import { AviaryError } from './error.js'
 import { stringify } from './json.js'
-import { endingWith } from './platform.js'
-import { following } from './time.js'
+import { following, followingCheaply } from './time.js'
+import { transport } from './transport.js'
+
+/** @typedef {import('./transport.js').Fields} Fields */
 
 /**
  * @typedef {object} Request
@@ -31,12 +33,13 @@ import { following } from './time.js'
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
- * @property {(headers: Headers) => void} [onHeaders]
- * @property {(status: number, headers: Headers) => void} [onHead] Is called for each answer of a node.
+ * @property {(headers: Fields) => void} [onHeaders]
+ * @property {(status: number, headers: Fields) => void} [onHead] Is called for each answer of a node.
+ * @property {boolean} [wantsBytes] A success has `bytes`, and no `text`.
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
- * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string, node: string }} Answer
+ * @typedef {{ status: number, headers: Fields, text: string, bytes: Uint8Array | null, json: any, tag: string, zxid: string, node: string }} Answer
  */
 /**
  * @typedef {object} Shortcut Lets a linearizable read do without the leader, at the node that has answered the last one.
@@ -85,39 +88,72 @@ export function enveloped(value, acl) {
   return { body: { ...data, acl }, headers: { 'Content-Type': 'application/vnd.aviary.znode+json' } }
 }
 
+const decoder = new TextDecoder()
+
+/** @param {Uint8Array[]} pieces */
+function joined(pieces) {
+  const bytes = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0))
+  pieces.reduce((offset, piece) => {
+    bytes.set(piece, offset)
+    return offset + piece.length
+  }, 0)
+  return bytes
+}
+
+/** @param {string} target @param {Request} request */
+function messageOf(target, { query = {}, headers = {}, body }) {
+  const parameters = new URLSearchParams()
+  for (const name in query) {
+    const values = query[name]
+    for (const value of Array.isArray(values) ? values : [values]) if (value || value === 0) parameters.append(name, `${value}`)
+  }
+  /** @type {Record<string, string>} */
+  const fields = {}
+  for (const name in headers) {
+    if (headers[name] == null) continue
+    fields[name] = `${headers[name]}`.trim()
+    if (/[^\t -~\x80-\xff]/.test(fields[name])) throw new TypeError(`The header ${name} must be one line of Latin-1.`)
+  }
+  const text = parameters.toString()
+  return { target: text ? `${target}?${text}` : target, headers: fields, body: isRaw(body) ? body : stringify(body) }
+}
+
 /** @param {string} node @param {string} target @param {Request & Internals} request @returns {Promise<Answer>} */
 export async function exchange(node, target, request) {
-  const { method, body, credentials, onLine } = request
-  const [query, headers] = [new URLSearchParams(), new Headers()]
-  for (const [name, values] of Object.entries(request.query ?? {})) {
-    for (const value of [values].flat()) if (value || value === 0) query.append(name, `${value}`)
-  }
-  for (const [name, value] of Object.entries(request.headers ?? {})) if (value != null) headers.set(name, value)
-  const content = isRaw(body) ? /** @type {BodyInit} */ (body) : stringify(body)
-  const end = following(request.signal)
+  const { method = 'GET', credentials, onLine } = request
+  const message = messageOf(target, request)
+  const end = followingCheaply(request.signal)
   const giveUp = () => end.abort(new Error('no answer in time'))
   let timer = setTimeout(giveUp, request.patience)
-  let response, text = ''
+  /** @type {{ status: number, headers: Fields } | undefined} */
+  let head
+  /** @type {Uint8Array[]} */
+  const pieces = []
+  let lineDecoder = /** @type {TextDecoder | null} */ (null)
+  let rest = ''
   try {
-    // `fetch` would follow a redirect without the token. The sender asks the next node instead.
-    response = await fetch(`${node}${target}?${query}`.replace(/\?$/, ''),
-      { method, headers, body: content, credentials, ...endingWith(end.signal), cache: 'no-store', redirect: 'manual' })
-    if (response.status !== 421) request.key?.noteAnswer(response.headers)
-    if (response.headers.has('Aviary-Node')) request.onHead?.(response.status, response.headers)
-    request.onHeaders?.(response.headers)
-    const [reader, decoder] = [response.headers.has('Aviary-Node') && response.body?.getReader(), new TextDecoder()]
-    for (let piece; reader && !(piece = await reader.read()).done;) {
-      clearTimeout(timer)
-      timer = setTimeout(giveUp, request.patience)
-      text += decoder.decode(piece.value, { stream: true })
-      if (!onLine || !response.ok) continue
-      const lines = text.split('\n')
-      text = lines.pop() ?? ''
-      for (const line of lines) if (line) onLine(JSON.parse(line))
-    }
+    await transport.send({ method: method.toUpperCase(), node, credentials, signal: end.signal, ...message }, {
+      onHead(status, headers) {
+        head = { status, headers }
+        if (status !== 421) request.key?.noteAnswer(headers)
+        const isOfNode = headers.has('Aviary-Node')
+        if (isOfNode) request.onHead?.(status, headers)
+        request.onHeaders?.(headers)
+        if (onLine && status < 300) lineDecoder = new TextDecoder()
+        return isOfNode
+      },
+      onPiece(piece) {
+        clearTimeout(timer)
+        timer = setTimeout(giveUp, request.patience)
+        if (!lineDecoder) return void pieces.push(piece)
+        const lines = (rest + lineDecoder.decode(piece, { stream: true })).split('\n')
+        rest = lines.pop() ?? ''
+        for (const line of lines) if (line) onLine?.(JSON.parse(line))
+      },
+    })
   } catch (error) {
     request.signal?.throwIfAborted()
-    if (!response && !end.signal.aborted && await refusesOrigin(node, probeFor(target, method), end.signal)) {
+    if (!head && !end.signal.aborted && await refusesOrigin(node, probeFor(target, method), end.signal)) {
       throw new AviaryError('origin', `${node} does not let pages of ${location.origin} use it. Add this origin to http.cors.origins.`)
     }
     throw connectionError(node, end.signal.aborted ? end.signal.reason : error)
@@ -125,22 +161,24 @@ export async function exchange(node, target, request) {
     clearTimeout(timer)
     end.abort()
   }
-  return answerOf(node, response, text)
+  const { status, headers } = /** @type {NonNullable<typeof head>} */ (head)
+  if (request.wantsBytes && status === 200) return answerOf(node, status, headers, '', joined(pieces))
+  return answerOf(node, status, headers, rest || decoder.decode(pieces.length === 1 ? pieces[0] : joined(pieces)), null)
 }
 
-/** @param {string} node @param {Response} response @param {string} text @returns {Answer} */
-function answerOf(node, { status, headers, ok, type }, text) {
+/** @param {string} node @param {number} status @param {Fields} headers @param {string} text @param {Uint8Array | null} bytes @returns {Answer} */
+function answerOf(node, status, headers, text, bytes) {
   if (!headers.has('Aviary-Node')) {
     // A proxy does not know what the node has done.
-    if (type === 'opaqueredirect') throw new AviaryError('unavailable', 'Only another node has this part of the history, or a proxy redirects.', { status: 307, outcome: 'unknown' })
+    if (status === 0) throw new AviaryError('unavailable', 'Only another node has this part of the history, or a proxy redirects.', { status: 307, outcome: 'unknown' })
     if (status >= 500) throw new AviaryError('unavailable', `a proxy has answered ${status}`, { outcome: 'unknown' })
     throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, outcome: 'unknown' })
   }
   if (status === 307) throw new AviaryError('unavailable', 'Only another node has this part of the history.', { status, retryable: true })
   if (status === 421 && headers.has('Aviary-Ensemble')) throw new AviaryError('other-ensemble', 'it belongs to another ensemble', { retryable: true })
   const json = jsonOf(text, headers.get('Content-Type') ?? '')
-  if (!ok && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
-  return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '', node }
+  if (status >= 300 && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
+  return { status, headers, text, bytes, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '', node }
 }
 
 /** @param {string} text @param {string} type */
@@ -164,7 +202,7 @@ function connectionError(node, error) {
   if (/CERT|VERIFY|SELF_SIGNED/.test(code)) {
     return new AviaryError('certificate', `${node}: ${message}. Name the nodes' authority in NODE_EXTRA_CA_CERTS.`)
   }
-  const isUnsent = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|CONNECT_TIMEOUT/.test(code)
+  const isUnsent = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN/.test(code) || error.syscall === 'connect'
   return new AviaryError('unavailable', message || code, { retryable: true, outcome: isUnsent ? 'not-applied' : 'unknown' })
 }
 
@@ -183,7 +221,7 @@ const probeFor = (target, method = 'GET') => method === 'GET' && /^\/v1\/(znodes
 async function refusesOrigin(node, probe, signal) {
   if (!globalThis.location || new URL(node).origin === location.origin) return false
   const reads = (/** @type {string} */ target) =>
-    fetch(node + target, { method: 'HEAD', cache: 'no-store', signal }).then(() => true, () => false)
+    fetch(node + target, { method: 'HEAD', cache: 'no-store', signal: following(signal).signal }).then(() => true, () => false)
   // A balancer's error page cannot be read either, and its nodes take turns. So the order varies.
   for (const isPublic of [true, false, false, true, true, false, true]) {
     if (await reads(isPublic ? '/client.js' : probe) !== isPublic) return false

@@ -52,7 +52,7 @@ export class KeySlots {
 
   /**
    * @param {KeySlot} slot
-   * @param {Headers} headers Those of the successful answer to the slot's write.
+   * @param {Pick<Headers, 'get' | 'has'>} headers Those of the successful answer to the slot's write.
    */
   keepIfOffered(slot, headers) {
     const number = slot.number + 1

@@ -11,7 +11,7 @@ export const allowance = 3000
 
 /**
  * For how long keys are kept, according to a node's answer.
- * @param {Headers} headers
+ * @param {Pick<Headers, 'get' | 'has'>} headers
  */
 export function retentionIn(headers) {
   const stated = parseInt(headers.get('Aviary-Key-Retention-Ms') ?? '')
@@ -90,11 +90,11 @@ export class Key {
 
   /**
    * Whether this success came so late that the nodes may have forgotten an earlier copy.
-   * @param {Headers} headers
+   * @param {Pick<Headers, 'get' | 'has'>} headers
    */
   mayHaveDoubled(headers) { return this.mayBeUsed && this.age() > this.retention && !headers.has('Idempotency-Replayed') }
 
-  /** @param {Headers} headers */
+  /** @param {Pick<Headers, 'get' | 'has'>} headers */
   noteAnswer(headers) {
     if (!headers.has('Aviary-Node')) return
     this.confirmed = stopwatch()

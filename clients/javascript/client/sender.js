@@ -3,10 +3,10 @@ import { exchange } from './exchange.js'
 import { KeySlots, newHeader, newKey } from './key-slots.js'
 import { KnownNodes } from './known-nodes.js'
 import { refuseUnknown } from './options.js'
-import { environment, loadCrypto, transport } from './platform.js'
+import { abilities, environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, Key, longestWrite, patienceIn, pauseAfter } from './retries.js'
 import { Semaphore } from './semaphore.js'
-import { abortAfter, following, sleep, stopwatch } from './time.js'
+import { abortAfter, following, followingCheaply, sleep, stopwatch } from './time.js'
 import { expiryOf, longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from './token.js'
 
 /** @typedef {import('./exchange.js').Request & import('./exchange.js').Internals} Request */
@@ -69,7 +69,7 @@ export class Sender {
     const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
     /** The configured addresses. */
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
-    this.known = new KnownNodes(this.nodes, transport)
+    this.known = new KnownNodes(this.nodes, abilities)
     /** @private The first one is asked first. */
     this.order = this.known.all
     /** @private That of the list of members which the orders fit. */
@@ -124,7 +124,7 @@ export class Sender {
    */
   moveTo(node) {
     this.nodes = this.order = [node]
-    this.known = new KnownNodes(this.nodes, transport)
+    this.known = new KnownNodes(this.nodes, abilities)
   }
 
   async close() {
@@ -256,7 +256,7 @@ export class Sender {
     const remaining = () => Math.min(limit - elapsed(), request.key?.remaining ?? Infinity)
     /** @type {Progress} */
     const progress = { round: 0, remaining, hasTime: () => isWorthTrying(remaining(), limit), isDoubtful: false, failures: new Map() }
-    const end = following(request.signal, isCleanup ? undefined : this.closed)
+    const end = followingCheaply(request.signal, isCleanup ? undefined : this.closed)
     const { signal } = end
     const isShort = !patience && !onLine && !request.firstWait
     if (isShort) abortAfter(end, limit)

@@ -6,13 +6,6 @@ import { createServer } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { exchange } from '../../../../clients/javascript/client/exchange.js'
 
-if (process.argv[2] === 'imitated') {
-  // Acts like Debian 12's Node after a garbage collection.
-  const { fetch } = globalThis
-  Object.defineProperty(process.versions, 'node', { value: '18.20.4' })
-  globalThis.fetch = (url, options) => fetch(url, { ...options, signal: null })
-}
-
 async function collectGarbage() {
   // A weak reference holds its target until the current task ends.
   await setImmediate()

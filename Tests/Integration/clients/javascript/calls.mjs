@@ -5,10 +5,11 @@ import { getEventListeners } from 'node:events'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Aviary, sleep } from 'aviary-client'
+import { sendByFetch, transport } from './node_modules/aviary-client/client/transport.js'
 
 const { equal, deepEqual, rejects } = assert
 const ever = 1e9
-const realFetch = fetch
+const [realFetch, realSend] = [fetch, transport.send]
 
 async function until(condition) {
   while (!await condition()) await sleep(20)
@@ -18,12 +19,13 @@ async function until(condition) {
 const scenario = (name, body) => test(name, { timeout: 60_000 }, t => {
   const troubles = []
   const a = new Aviary({ onTrouble: error => troubles.push(error.code) })
-  t.after(() => { globalThis.fetch = realFetch; return a.close() })
+  t.after(() => { globalThis.fetch = realFetch; transport.send = realSend; return a.close() })
   return body(a, '/' + name.replace(/\W/g, '-'), troubles, t)
 })
 
 /** Answers in place of the node, unless the function gives no response. */
 function intercept(answer) {
+  transport.send = sendByFetch
   globalThis.fetch = async (url, request) => await answer(url, request) ?? realFetch(url, request)
 }
 const page = () => new Response('Back soon', { status: 404 })

@@ -9,6 +9,9 @@ import { parse } from '../../../../clients/javascript/client/json.js'
 import { PatchedText } from '../../../../clients/javascript/client/patch.js'
 import { Reader } from '../../../../clients/javascript/client/reader.js'
 import { Sender } from '../../../../clients/javascript/client/sender.js'
+import { sendByFetch, transport } from '../../../../clients/javascript/client/transport.js'
+
+transport.send = sendByFetch
 
 const nodes = [1, 2, 3].map(port => `http://127.0.0.1:${port}`)
 const answer = (number, text = '{}', kind = 'json', status = 200) =>

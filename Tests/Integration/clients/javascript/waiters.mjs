@@ -3,6 +3,9 @@
 import { equal } from 'node:assert/strict'
 import { test } from 'node:test'
 import { Aviary, sleep } from 'aviary-client'
+import { sendByFetch, transport } from './node_modules/aviary-client/client/transport.js'
+
+transport.send = sendByFetch
 
 const maxPolls = 256
 const patient = { sessionTimeout: 120_000 }
