@@ -93,7 +93,9 @@ package struct JSONWriter: Sendable {
             bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[written..<index]))
             written = min(index + JSONWriter.escapedAtOnce, utf8.count)
             append(escaping: UnsafeBufferPointer(rebasing: utf8[index..<written]))
-            index = written
+            index =
+                written
+                + plainBlockBytes(atStartOf: UnsafeBufferPointer(rebasing: utf8[written...]))
         }
         bytes.append(bytes: UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: utf8[written...])))
         bytes.append(UInt8(ascii: "\""))

@@ -14,14 +14,11 @@ import { Sender } from './client/sender.js'
 import { Session } from './client/session.js'
 import { events, leaders, states, subscription } from './client/subscriptions.js'
 import { onAbort, sleep } from './client/time.js'
+import { znodeOf } from './client/znode.js'
 
 export { AviaryError, LongNumber, sleep }
 
-/**
- * @typedef {{ czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number,
- *   cversion: number, aversion: number, dataLength: number, numChildren: number, mode: string,
- *   ephemeralOwner: string | null, ttlMs: number | null }} Stat
- */
+/** @typedef {import('./client/znode.js').Stat} Stat */
 /** @typedef {{ path: string, text?: string, bytes: Uint8Array, stat: Stat, tag: string }} Znode */
 /** @typedef {{ zxid: string, path?: string, stat?: Stat, results?: { op: string, path: string }[] }} Written */
 /**
@@ -96,11 +93,8 @@ export class Aviary {
    * @returns {Promise<Znode | null>}
    */
   async get(path, options) {
-    const answer = await this.read('znodes', path, options)
-    if (!answer) return null
-    const { text, base64, stat } = answer.json
-    const bytes = base64 ? Uint8Array.from(atob(base64), each => each.charCodeAt(0)) : new TextEncoder().encode(text ?? '')
-    return { path, text: base64 ? undefined : text ?? '', bytes, stat, tag: answer.tag }
+    const answer = await this.read('znodes', path, options, { raw: true })
+    return answer && znodeOf(path, answer)
   }
 
   /**

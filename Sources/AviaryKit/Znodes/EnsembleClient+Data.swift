@@ -9,11 +9,11 @@ extension EnsembleClient {
     /// - Returns: Nil if it does not exist.
     /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func get(_ path: String, local: Bool = false) async throws(AviaryError) -> Znode? {
-        let answer = try await read(
-            Request(.GET, "znodes", at: path, ["consistency": Request.consistency(isLocal: local)]))
-        var znode = try answer?.decoded(as: Znode.self)
-        znode?.entityTag = answer?.tag
-        return znode
+        let consistency = Request.consistency(isLocal: local)
+        let request = try Request(
+            .GET, "znodes", at: path, ["raw": "true", "consistency": consistency])
+        guard let answer = try await read(request) else { return nil }
+        return try Znode(answer, at: path)
     }
 
     /// Lists the children of a znode.

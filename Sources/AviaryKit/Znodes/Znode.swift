@@ -26,6 +26,34 @@ public struct Znode: Decodable, Sendable {
     var entityTag: String?
 }
 
+extension Znode {
+    /// Reads an answer to `?raw`, whose headers have the stat.
+    init(_ answer: Answer, at path: String) throws(AviaryError) {
+        func number(_ name: String) -> Int64? { answer.header(name).flatMap { Int64($0) } }
+        guard let czxid = answer.header("Aviary-Stat-Czxid"),
+            let mzxid = answer.header("Aviary-Stat-Mzxid"),
+            let pzxid = answer.header("Aviary-Stat-Pzxid"), let ctime = number("Aviary-Stat-Ctime"),
+            let mtime = number("Aviary-Stat-Mtime"), let version = number("Aviary-Stat-Version"),
+            let aversion = number("Aviary-Stat-Aversion"),
+            let count = number("Aviary-Stat-Num-Children"),
+            let mode = answer.header("Aviary-Stat-Mode"),
+            number("Aviary-Stat-Data-Length") == Int64(answer.body.count)
+        else { throw AviaryError(.other, "a proxy has changed the value, or removed its stat") }
+        self.path = path
+        text = String(validating: answer.body, as: UTF8.self)
+        base64 = text == nil ? Data(answer.body) : nil
+        stat = Stat(
+            czxid: czxid, mzxid: mzxid, ctime: ctime, mtime: mtime, version: Int(version),
+            numChildren: Int(count), mode: mode,
+            ephemeralOwner: answer.header("Aviary-Stat-Ephemeral-Owner"))
+        // The tag of the whole znode, as JSON has it. That of the bytes has only the first part.
+        entityTag = answer.tag.map { tag in
+            let end = tag.lastIndex(of: "@") ?? tag.dropLast().endIndex
+            return "\(tag[..<end]).\(pzxid).\(aversion)\(tag[end...])"
+        }
+    }
+}
+
 public struct ZnodeEvent: Decodable, Sendable {
     public enum Kind: String, Decodable, Sendable { case created, changed, deleted, children, acl }
     public enum Scope: String, Sendable { case node, children, subtree }

@@ -78,21 +78,27 @@ struct ZnodeState: JSONWritable, Sendable {
 
     /// Writes the stat as header fields, for answers without JSON.
     func write(to headers: inout HTTPResponseHeaders) {
-        headers.add("Aviary-Stat-Czxid", "\(stat.czxid)")
-        headers.add("Aviary-Stat-Mzxid", "\(stat.mzxid)")
-        headers.add("Aviary-Stat-Pzxid", "\(stat.pzxid)")
-        headers.add("Aviary-Stat-Ctime", "\(stat.ctime)")
-        headers.add("Aviary-Stat-Mtime", "\(stat.mtime)")
-        headers.add("Aviary-Stat-Version", "\(stat.version)")
-        headers.add("Aviary-Stat-Cversion", "\(stat.cversion)")
-        headers.add("Aviary-Stat-Aversion", "\(stat.aversion)")
-        if stat.ephemeralOwner != .none {
-            headers.add("Aviary-Stat-Ephemeral-Owner", "\(stat.ephemeralOwner)")
+        @inline(__always) func number(_ name: StaticString, _ value: some BinaryInteger) {
+            headers.add(name, atMost: 20) { $0.put(decimal: Int64(value)) }
         }
-        headers.add("Aviary-Stat-Data-Length", "\(stat.dataLength)")
-        headers.add("Aviary-Stat-Num-Children", "\(stat.numChildren)")
+        @inline(__always) func id(_ name: StaticString, _ value: Int64) {
+            headers.add(name, atMost: 16) { $0.put(hexadecimal: UInt64(bitPattern: value)) }
+        }
+        id("Aviary-Stat-Czxid", stat.czxid.rawValue)
+        id("Aviary-Stat-Mzxid", stat.mzxid.rawValue)
+        id("Aviary-Stat-Pzxid", stat.pzxid.rawValue)
+        number("Aviary-Stat-Ctime", stat.ctime)
+        number("Aviary-Stat-Mtime", stat.mtime)
+        number("Aviary-Stat-Version", stat.version)
+        number("Aviary-Stat-Cversion", stat.cversion)
+        number("Aviary-Stat-Aversion", stat.aversion)
+        if stat.ephemeralOwner != .none {
+            id("Aviary-Stat-Ephemeral-Owner", stat.ephemeralOwner.rawValue)
+        }
+        number("Aviary-Stat-Data-Length", stat.dataLength)
+        number("Aviary-Stat-Num-Children", stat.numChildren)
         headers.add("Aviary-Stat-Mode", modeName)
-        if let ttl { headers.add("Aviary-Stat-Ttl-Ms", "\(ttl)") }
+        if let ttl { number("Aviary-Stat-Ttl-Ms", ttl) }
     }
 }
 

@@ -14,11 +14,11 @@ from urllib.parse import quote
 
 from ._cache import Cache
 from ._config import AsyncConfig
-from ._http import Response
 from ._connection import Connection, Options, Request, Values, escape
 from ._coordination import Lock, hold
 from ._defaults import Decoder
 from ._follower import Follower
+from ._http import Response
 from ._idle_sessions import IdleSessions
 from ._json import keeping_numbers, loads
 from ._loop import Loop
@@ -41,6 +41,7 @@ from ._values import (
     check_value,
     enveloped,
     with_parents,
+    znode_of,
 )
 from ._waiting import sleep
 
@@ -109,10 +110,8 @@ class AsyncAviary:
 
     async def get(self, path: str, *, local: bool = False) -> Znode | None:
         """Returns the znode `path`, or None if it does not exist. `local` needs no quorum."""
-        if answer := await self._read("znodes", path, local):
-            found = answer.json()
-            return Znode(path, bytes_of(found), found["stat"], answer.headers.get("ETag", ""))
-        return None
+        answer = await self._read("znodes", path, local, raw=True)
+        return znode_of(path, answer) if answer else None
 
     async def children(self, path: str, *, local: bool = False) -> list[str]:
         """Returns the sorted names below `path`; none if it is missing. `local` needs no quorum."""

@@ -136,6 +136,36 @@ class Znode(_Value):
     tag: str
 
 
+def znode_of(path: str, answer: "Response") -> Znode:
+    """Reads an answer to `?raw`, whose headers have the stat."""
+    # A plain dictionary is faster.
+    fields = dict(answer.headers.items())
+    try:
+        ttl = fields.get("aviary-stat-ttl-ms")
+        stat: Stat = {
+            "czxid": fields["aviary-stat-czxid"],
+            "mzxid": fields["aviary-stat-mzxid"],
+            "pzxid": fields["aviary-stat-pzxid"],
+            "ctime": int(fields["aviary-stat-ctime"]),
+            "mtime": int(fields["aviary-stat-mtime"]),
+            "version": int(fields["aviary-stat-version"]),
+            "cversion": int(fields["aviary-stat-cversion"]),
+            "aversion": int(fields["aviary-stat-aversion"]),
+            "ephemeralOwner": fields.get("aviary-stat-ephemeral-owner"),
+            "dataLength": int(fields["aviary-stat-data-length"]),
+            "numChildren": int(fields["aviary-stat-num-children"]),
+            "mode": fields["aviary-stat-mode"],
+            "ttlMs": int(ttl) if ttl else None,
+        }
+    except (KeyError, ValueError):
+        raise AviaryError("not-aviary", "A proxy has removed the stat of the answer.") from None
+    if stat["dataLength"] != len(answer.content):
+        raise AviaryError("not-aviary", "A proxy has changed the value.")
+    # The tag of the whole znode, as JSON has it. That of the bytes has only the first part.
+    whole = f"{stat['mzxid']}.{stat['pzxid']}.{stat['aversion']}"
+    return Znode(path, answer.content, stat, fields.get("etag", "").replace(stat["mzxid"], whole))
+
+
 @dataclass(frozen=True)
 class Event(_Value):
     type: Literal["created", "changed", "deleted", "children", "acl"]

@@ -204,3 +204,12 @@ def test_a_header_of_the_caller_replaces_the_usual_one_in_any_case(client):
     request = Request("GET", "/v1/cluster", headers={"user-agent": "mine"})
     head, _ = client._client._connection._message("http://127.0.0.1:1", request, 1)
     assert [line for line in head.lower().split(b"\r\n") if b"agent" in line] == [b"user-agent: mine"]
+
+
+@pytest.mark.parametrize("value", [b"", "\ufeff\u00e4\n\"".encode(), b"\xff\0" * 400_000], ids=len)
+def test_get_gives_the_stat_and_the_tag_of_the_json_form(client, path, value):
+    client.set(f"{path}/child", "")
+    client.set(path, value)
+    found, answer = client.get(path), client.request("GET", f"/v1/znodes{path}")
+    assert (found.data, found.stat) == (value, answer.json()["stat"])
+    assert found.tag == answer.headers["ETag"]
