@@ -6,6 +6,9 @@ import Jute
 import Text
 
 extension EnsembleClient {
+    /// The most events that `nextEvents` returns, unless one transaction has more.
+    static let eventsPerPage: Int = 5_000
+
     /// Waits for the events after a cursor, and moves the cursor behind them.
     func nextEvents(
         of path: ZnodePath, scope: String, types: String? = nil, include: String = "value",
@@ -15,7 +18,7 @@ extension EnsembleClient {
             .GET, "/v1/events", nil,
             [
                 "path": "\(path)", "scope": scope, "types": types, "include": include,
-                "since": cursor,
+                "since": cursor, "limit": "\(Self.eventsPerPage)",
             ])
         let batch = try await sendUntilAnswered(request.waitingAsSubscription()).json()
         cursor = batch[cell: "next"]
@@ -77,16 +80,24 @@ struct WatchCommand: ClientCommand {
             _ = try await client.currentCursor(for: path.path)
             return try await followDocument(client)
         }
-        var cursor = try await showCurrentState(client)
+        var (cursor, listed) = try await showCurrentState(client)
         var mustRead = false
         while true {
             do throws(AviaryError) {
-                if mustRead { cursor = try await showCurrentState(client) }
+                if mustRead { (cursor, listed) = try await showCurrentState(client) }
+                mustRead = false
                 let events = try await client.nextEvents(
                     of: path.path, scope: children ? "children" : "node",
-                    types: "created,changed,deleted", after: &cursor)
-                mustRead = !events.isEmpty && (children || !command.isEmpty)
-                for event in events where !mustRead { try await show(event) }
+                    types: "created,changed,deleted" + (children ? ",acl" : ""), after: &cursor)
+                if events.isEmpty { continue }
+                // The command gets only the newest state, and a page of events may be an older one.
+                mustRead = !command.isEmpty || children && listed?.apply(events) != true
+                if mustRead { continue }
+                if let listed {
+                    try await deliver(listed.text)
+                } else {
+                    for event in events { try await show(event) }
+                }
             } catch  where error.code?.hasPrefix("cursor-") == true || error.kind == .unavailable {
                 mustRead = true
                 _ = await pause(.milliseconds(200))
@@ -111,8 +122,10 @@ struct WatchCommand: ClientCommand {
         }
     }
 
-    /// - Returns: The cursor after the state that was shown.
-    private func showCurrentState(_ client: EnsembleClient) async throws(AviaryError) -> String {
+    /// - Returns: The cursor after the state that was shown, and with `--children` that state.
+    private func showCurrentState(_ client: EnsembleClient) async throws(AviaryError) -> (
+        cursor: String, listed: WatchedChildren?
+    ) {
         // A new ensemble repeats zxids, so the cursor must name the history.
         let start = Request(.GET, "/v1/events", nil, ["path": "\(path.path)"])
         let history = try await client.send(start).json()[cell: "next"].suffix(8)
@@ -121,9 +134,9 @@ struct WatchCommand: ClientCommand {
         var zxid: String?
         do throws(AviaryError) {
             if children {
-                zxid = try await client.forEachChild(
-                    of: path.path, include: "data", consistency: "linearizable"
-                ) { found.append($0) }
+                zxid = try await client.forEachPage(
+                    ofChildrenOf: path.path, include: "data", consistency: "linearizable"
+                ) { found += $0 }
             } else {
                 let answer = try await client.send(
                     Request(.GET, "/v1/znodes", path.path, ["consistency": "linearizable"]))
@@ -132,20 +145,18 @@ struct WatchCommand: ClientCommand {
         } catch  where error.kind == .notFound {
             found = []
         }
-        if !children {
+        let listed = children ? WatchedChildren(found, of: path.path, isJSON: format.json) : nil
+        if let listed {
+            try await deliver(listed.text)
+        } else {
             if let znode = found.first, znode["stat"]?["numChildren"] != .integer(0),
                 DocumentNote(znode.znodeValue ?? []) != nil, isatty(STDERR_FILENO) == 1
             {
                 printNotice("\(path.path) has no value, but children; -r follows them")
             }
             try await show(found.first ?? .null)
-        } else if format.json {
-            try await deliver(JSONValue.array(found).encoded)
-        } else {
-            try await deliver(
-                Array(found.map { ListCommand.line(withValueOf: $0) + "\n" }.joined().utf8))
         }
-        return "\((zxid ?? before).prefix(16)).z.\(history)"
+        return ("\((zxid ?? before).prefix(16)).z.\(history)", listed)
     }
 
     /// Shows a znode or an event.
@@ -204,26 +215,40 @@ struct EventsCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let client = client.withRandomNodeOrder()
-        var cursor = if let since { since } else { try await client.currentCursor(for: path.path) }
+        let cursor = if let since { since } else { try await client.currentCursor(for: path.path) }
+        var (events, next) = try await page(after: cursor, client).get()
         while true {
+            // The next page is read while this one is printed.
+            async let following = { [next] in await page(after: next, client) }()
+            var lines = Lines()
+            for event in events {
+                lines.add(format.json ? event.encoded : Array(line(of: event).utf8))
+            }
+            lines.flush()
+            (events, next) = try await following.get()
+        }
+    }
+
+    private func page(after cursor: String, _ client: EnsembleClient) async -> Result<
+        ([JSONValue], String), AviaryError
+    > {
+        var cursor = cursor
+        do throws(AviaryError) {
             let events = try await client.nextEvents(
                 of: path.path, scope: scope.scope.rawValue, types: types,
                 include: previous ? "value,previous" : "value", after: &cursor)
-            for event in events {
-                if format.json {
-                    output(json: event)
-                    continue
-                }
-                let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
-                let line = "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
-                let old =
-                    event["previous"]?.znodeValue.map {
-                        "  (was \($0.isEmpty ? "empty" : oneLine($0)))"
-                    } ?? ""
-                output(
-                    line: line + (event["forgotten"] == .bool(true) ? "  (forgotten)" : value) + old
-                )
-            }
+            return .success((events, cursor))
+        } catch {
+            return .failure(error)
         }
+    }
+
+    private func line(of event: JSONValue) -> String {
+        let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
+        let old =
+            event["previous"]?.znodeValue.map { "  (was \($0.isEmpty ? "empty" : oneLine($0)))" }
+            ?? ""
+        return "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
+            + (event["forgotten"] == .bool(true) ? "  (forgotten)" : value) + old
     }
 }

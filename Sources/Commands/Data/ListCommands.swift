@@ -6,29 +6,41 @@ import Jute
 import Text
 
 extension EnsembleClient {
-    /// Reads all children of a znode, page by page.
+    /// Reads all children of a znode. The next page is read while `body` has the last one.
     ///
     /// - Returns: The zxid of the first page's state.
     @discardableResult
-    func forEachChild(
-        of path: ZnodePath, include: String, consistency: String, maxStale: String? = nil,
-        at moment: String? = nil,
-        _ body: (JSONValue) throws(AviaryError) -> Void
+    func forEachPage(
+        ofChildrenOf path: ZnodePath, include: String?, consistency: String,
+        maxStale: String? = nil,
+        at moment: String? = nil, _ body: ([JSONValue]) throws(AviaryError) -> Void
     ) async throws(AviaryError) -> String? {
-        var (cursor, zxid): (String?, String?)
-        repeat {
-            let answer = try await send(
-                Request(
-                    .GET, "/v1/children", path,
-                    [
-                        "include": include, "limit": "5000", "cursor": cursor, "at": moment,
-                        // A cursor has the zxid of the first page, and a node waits until it has that.
-                        "consistency": cursor == nil ? consistency : "local", "maxStale": maxStale,
-                    ]))
-            let page = try answer.json()
-            for child in page[all: "children"] { try body(child) }
-            (cursor, zxid) = (page["next"]?.string, zxid ?? answer.zxid)
-        } while cursor != nil
+        @Sendable func read(after cursor: String?) async -> Result<
+            (page: JSONValue, zxid: String?), AviaryError
+        > {
+            let request = Request(
+                .GET, "/v1/children", path,
+                [
+                    "include": include, "limit": include == nil ? "10000" : "5000",
+                    "cursor": cursor, "at": moment,
+                    // A cursor has the zxid of the first page, and a node waits until it has that.
+                    "consistency": cursor == nil ? consistency : "local", "maxStale": maxStale,
+                ])
+            do throws(AviaryError) {
+                let answer = try await send(request)
+                return .success((try answer.json(), answer.zxid))
+            } catch {
+                return .failure(error)
+            }
+        }
+        var (page, zxid) = try await read(after: nil).get()
+        while let cursor = page["next"]?.string {
+            async let next = read(after: cursor)
+            try body(page[all: "children"])
+            let (following, itsZxid) = try await next.get()
+            (page, zxid) = (following, zxid ?? itsZxid)
+        }
+        try body(page[all: "children"])
         return zxid
     }
 }
@@ -72,27 +84,41 @@ struct ListCommand: ClientCommand {
                 view = FolderView(nil)
             }
         }
-        try await client.forEachChild(
-            of: path.path, include: values ? "stat,data" : "stat",
+        let parts =
+            (format.json || long || view != nil && values ? ["stat"] : [])
+            + (values ? ["data"] : [])
+        var times: [Int64: String] = [:]
+        try await client.forEachPage(
+            ofChildrenOf: path.path, include: parts.isEmpty ? nil : parts.joined(separator: ","),
             consistency: freshness.consistency, maxStale: freshness.maximumAge,
             at: freshness.at?.text
-        ) { child in
-            if format.json { return output(json: child) }
-            guard let view else {
-                return output(line: values ? Self.line(withValueOf: child) : child[cell: "name"])
+        ) { page in
+            var lines = Lines()
+            for child in page {
+                guard long, let view, let stat = child["stat"] else {
+                    lines.add(line(of: child, in: view))
+                    continue
+                }
+                let second = (stat["mtime"]?.integer ?? 0) / 1_000
+                let time = times[second] ?? TimeText.local(1_000 * second)
+                times[second] = time
+                rows.append([
+                    view.name(of: child), sizeText(stat["dataLength"]?.integer ?? 0),
+                    stat[cell: "numChildren"], stat[cell: "version"], time, stat[cell: "mode"],
+                    view.value(of: child),
+                ])
             }
-            guard long, let stat = child["stat"] else {
-                return output(
-                    line: view.name(of: child) + (values ? "\t" + view.value(of: child) : ""))
-            }
-            rows.append([
-                view.name(of: child), sizeText(stat["dataLength"]?.integer ?? 0),
-                stat[cell: "numChildren"], stat[cell: "version"],
-                TimeText.local(stat["mtime"]?.integer ?? 0), stat[cell: "mode"],
-                view.value(of: child),
-            ])
+            lines.flush()
         }
         if rows.count > 1 { output(table: rows) }
+    }
+
+    /// `child` is only a name if nothing else was asked for.
+    private func line(of child: JSONValue, in view: FolderView?) -> [UInt8] {
+        if format.json { return child.encoded }
+        if case .string(let name) = child { return view.map { Array($0.name(name).utf8) } ?? name }
+        guard let view else { return Array(Self.line(withValueOf: child).utf8) }
+        return Array((view.name(of: child) + (values ? "\t" + view.value(of: child) : "")).utf8)
     }
 }
 
@@ -116,63 +142,117 @@ struct TreeCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
-        show(top, at: path.path, label: "\(path.path)", in: FolderView(nil))
-        // For each open level: the children that are still to be shown, the next one last.
-        var levels = [
-            (
-                path: path.path, view: FolderView(top),
-                rest: try await children(top, path: path.path, level: 0, client: client)
-            )
-        ]
-        while let parent = levels.last?.path {
-            guard let child = levels[levels.count - 1].rest.popLast() else {
-                levels.removeLast()
-                continue
+        var lines = Lines()
+        defer { lines.flush() }
+        lines.add(line(of: top, at: path.path, label: "\(path.path)", in: FolderView(nil)))
+        var levels: [Level] = []
+        var opening = startReading(top, at: path.path, level: 0, client).map {
+            (path.path, top, $0)
+        }
+        while true {
+            if let (path, folder, reading) = opening.take() {
+                lines.flush()
+                levels.append(
+                    Level(
+                        path: path, view: FolderView(folder), children: try await children(reading))
+                )
             }
-            let lines = levels.dropLast().map { $0.rest.isEmpty ? "    " : "│   " }.joined()
-            let branch = levels[levels.count - 1].rest.isEmpty ? "└── " : "├── "
-            let path = parent.appending(Array(child[cell: "name"].utf8))
-            let view = levels[levels.count - 1].view
-            show(child, at: path, label: lines + branch + view.name(of: child), in: view)
-            levels.append(
-                (
-                    path, FolderView(child),
-                    try await children(child, path: path, level: levels.count, client: client)
-                ))
+            guard var level = levels.popLast() else { return }
+            guard level.shown < level.children.count else { continue }
+            while level.planned < level.children.count, level.readings.count < Self.maxReadings {
+                let child = level.children[level.planned]
+                level.readings[level.planned] = startReading(
+                    child, at: level.path(of: child), level: levels.count + 1, client)
+                level.planned += 1
+            }
+            let child = level.children[level.shown]
+            opening = level.readings.removeValue(forKey: level.shown).map {
+                (level.path(of: child), child, $0)
+            }
+            level.shown += 1
+            let label =
+                levels.map { $0.isOver ? "    " : "│   " }.joined()
+                + (level.isOver ? "└── " : "├── ")
+                + level.view.name(of: child)
+            lines.add(line(of: child, at: level.path(of: child), label: label, in: level.view))
+            levels.append(level)
         }
     }
 
-    private func children(
-        _ znode: JSONValue, path: ZnodePath, level: Int, client: EnsembleClient
-    ) async throws(AviaryError) -> [JSONValue] {
-        guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max else { return [] }
-        // The records of idempotency keys say nothing to people.
-        if path == SystemPath.outcomes { return [] }
-        var children: [JSONValue] = []
-        do {
-            try await client.forEachChild(
-                of: path, include: "stat,data", consistency: freshness.consistency,
-                maxStale: freshness.maximumAge, at: freshness.at?.text
-            ) { children.append($0) }
-        } catch  where error.kind == .denied || error.kind == .notFound {
-            printNotice("\(error)")
+    private typealias Reading = Task<([JSONValue], AviaryError?), Never>
+
+    /// How many folders of one level are read ahead.
+    private static let maxReadings: Int = 8
+
+    /// A folder whose children are being shown.
+    private struct Level {
+        let path: ZnodePath
+        let view: FolderView
+        let children: [JSONValue]
+        var shown: Int = 0
+        /// How many children were looked at for `readings`.
+        var planned: Int = 0
+        /// The children of the next folders, by the index of their folder.
+        var readings: [Int: Reading] = [:]
+
+        var isOver: Bool { shown == children.count }
+
+        func path(of child: JSONValue) -> ZnodePath {
+            path.appending(Array(child[cell: "name"].utf8))
         }
-        return children.reversed()
     }
 
-    private func show(_ znode: JSONValue, at path: ZnodePath, label: String, in view: FolderView) {
+    /// Nil if no children of the znode are shown.
+    private func startReading(
+        _ znode: JSONValue, at path: @autoclosure () -> ZnodePath, level: Int,
+        _ client: EnsembleClient
+    ) -> Reading? {
+        guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max,
+            // The records of idempotency keys say nothing to people.
+            case let path = path(), path != SystemPath.outcomes
+        else { return nil }
+        return Task {
+            var children: [JSONValue] = []
+            do throws(AviaryError) {
+                try await client.forEachPage(
+                    ofChildrenOf: path, include: "stat,data", consistency: freshness.consistency,
+                    maxStale: freshness.maximumAge, at: freshness.at?.text
+                ) { children += $0 }
+                return (children, nil)
+            } catch {
+                return (children, error)
+            }
+        }
+    }
+
+    private func children(_ reading: Reading) async throws(AviaryError) -> [JSONValue] {
+        let (children, failure) = await reading.value
+        guard let failure else { return children }
+        guard failure.kind == .denied || failure.kind == .notFound else { throw failure }
+        printNotice("\(failure)")
+        return children
+    }
+
+    private func line(
+        of znode: JSONValue, at path: @autoclosure () -> ZnodePath, label: String,
+        in view: FolderView
+    ) -> [UInt8] {
         if format.json, case .object(var object) = znode {
             object.members.removeAll {
                 ["name", "path"].contains(String(decoding: $0.key, as: UTF8.self))
             }
-            object.members.insert(.init(key: Array("path".utf8), value: .string(path.bytes)), at: 0)
-            return output(json: .object(object))
+            object.members.insert(
+                .init(key: Array("path".utf8), value: .string(path().bytes)), at: 0)
+            return JSONValue.object(object).encoded
         }
         let value = view.value(of: znode)
-        let shown = value.count > 60 ? value.prefix(59) + "…" : value
+        let shown =
+            value.utf8.count > 60 && value.dropFirst(60).first != nil
+            ? value.prefix(59) + "…" : value
         let mode = znode["stat"]?[cell: "mode"] ?? ""
-        output(
-            line: label + (value.isEmpty ? "" : " = " + shown)
-                + (mode == "persistent" ? "" : "  (\(mode))"))
+        let line =
+            label + (value.isEmpty ? "" : " = " + shown)
+            + (mode == "persistent" ? "" : "  (\(mode))")
+        return Array(line.utf8)
     }
 }

@@ -48,37 +48,77 @@ func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
 /// A value as one line of text, with escapes as in C for backslashes and control characters. If the
 /// value is not UTF-8, all its bytes outside ASCII are escaped too.
 func oneLine(_ value: [UInt8], keeping kept: String = "") -> String {
+    if value.allSatisfy({ 0x20...0x7E ~= $0 && $0 != UInt8(ascii: "\\") }) {
+        return String(decoding: value, as: UTF8.self)
+    }
     let text = String(validating: value, as: UTF8.self)
-    let scalars = text.map { Array($0.unicodeScalars) } ?? value.map(Unicode.Scalar.init)
-    return scalars.map { scalar in
-        switch scalar {
-        case _ where kept.unicodeScalars.contains(scalar): String(scalar)
-        case "\\": "\\\\"
-        case "\n": "\\n"
-        case "\t": "\\t"
-        case _
-        where scalar.properties.generalCategory == .control || text == nil && !scalar.isASCII:
-            String(format: "\\x%02x", scalar.value)
-        default: String(scalar)
+    var line = String.UnicodeScalarView()
+    for scalar in text.map({ Array($0.unicodeScalars) }) ?? value.map(Unicode.Scalar.init) {
+        let isControl = scalar.value < 0x20 || 0x7F...0x9F ~= scalar.value
+        guard isControl || scalar == "\\" || text == nil && !scalar.isASCII,
+            !kept.unicodeScalars.contains(scalar)
+        else {
+            line.append(scalar)
+            continue
         }
-    }.joined()
+        let escape =
+            switch scalar {
+            case "\\": "\\\\"
+            case "\n": "\\n"
+            case "\t": "\\t"
+            default: "\\x" + hexadecimal(UInt64(scalar.value), digits: 2)
+            }
+        line.append(contentsOf: escape.unicodeScalars)
+    }
+    return String(line)
 }
 
 /// Prints rows in columns.
 func output(table rows: [[String]]) {
-    let widths = (rows.first ?? []).indices.map { column in rows.map { $0[column].count }.max() ?? 0
+    func width(_ cell: String) -> Int {
+        cell.utf8.allSatisfy { $0 < 0x80 } ? cell.utf8.count : cell.count
     }
+    var widths = (rows.first ?? []).map { _ in 0 }
     for row in rows {
-        let cells = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - $0.count + 2) }
-        output(line: String(cells.joined().reversed().drop { $0 == " " }.reversed()))
+        for column in widths.indices { widths[column] = max(widths[column], width(row[column])) }
+    }
+    var lines = Lines()
+    var line: [UInt8] = []
+    for row in rows {
+        line.removeAll(keepingCapacity: true)
+        for (cell, wanted) in zip(row, widths) {
+            line.append(contentsOf: cell.utf8)
+            line.append(
+                contentsOf: repeatElement(UInt8(ascii: " "), count: wanted - width(cell) + 2))
+        }
+        while line.last == UInt8(ascii: " ") { line.removeLast() }
+        lines.add(line)
+    }
+    lines.flush()
+}
+
+/// Collects lines of standard output, so that many take one write. Flush it before each wait.
+struct Lines {
+    private var bytes: [UInt8] = []
+
+    mutating func add(_ line: some Sequence<UInt8>) {
+        bytes.append(contentsOf: line)
+        bytes.append(0x0A)
+        if bytes.count >= 64 << 10 { flush() }
+    }
+
+    mutating func flush() {
+        if !bytes.isEmpty { output(bytes) }
+        bytes.removeAll(keepingCapacity: true)
     }
 }
 
 /// `1.5 MiB`.
 func sizeText(_ bytes: Int64) -> String {
+    if bytes < 1_024 { return "\(bytes) B" }
     var (size, units) = (Double(bytes), ["B", "KiB", "MiB", "GiB", "TiB"][...])
     while size >= 1_024, units.count > 1 { (size, units) = (size / 1_024, units.dropFirst()) }
-    return String(format: bytes < 1_024 ? "%.0f " : "%.1f ", size) + (units.first ?? "")
+    return String(format: "%.1f ", size) + (units.first ?? "")
 }
 
 /// Asks the user, and throws unless the answer is yes.

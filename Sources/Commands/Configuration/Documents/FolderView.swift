@@ -8,9 +8,11 @@ struct FolderView {
     init(_ folder: JSONValue?) { note = DocumentNote(folder?.znodeValue ?? []) ?? DocumentNote() }
 
     /// An escaped name follows in brackets, because commands need it.
-    func name(of child: JSONValue) -> String {
-        let name = child[cell: "name"]
-        return note.key(of: Array(name.utf8)).map { "\(oneLine(Array($0.utf8))) (\(name))" } ?? name
+    func name(of child: JSONValue) -> String { name(Array(child[cell: "name"].utf8)) }
+
+    func name(_ bytes: [UInt8]) -> String {
+        let name = String(decoding: bytes, as: UTF8.self)
+        return note.key(of: bytes).map { "\(oneLine(Array($0.utf8))) (\(name))" } ?? name
     }
 
     func value(of child: JSONValue) -> String {
