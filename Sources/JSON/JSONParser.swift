@@ -89,7 +89,10 @@ package struct JSONParser {
         }
     }
 
-    private mutating func value(level: Int) throws(JSONError) -> JSONValue {
+    /// `model` is the element before this one in an array. Its names are used again if they fit.
+    private mutating func value(level: Int, like model: JSONValue = .null) throws(JSONError)
+        -> JSONValue
+    {
         guard level <= JSONParser.deepestLevel else {
             throw syntaxError("it is nested too deeply", isLimit: true)
         }
@@ -107,7 +110,11 @@ package struct JSONParser {
             }
         }
         switch next {
-        case UInt8(ascii: "{"): return .object(try object(level: level))
+        case UInt8(ascii: "{"):
+            guard case .object(let earlier) = model else {
+                return .object(try object(level: level, like: []))
+            }
+            return .object(try object(level: level, like: earlier.members))
         case UInt8(ascii: "["): return .array(try array(level: level))
         case UInt8(ascii: "\""): return .string(try string())
         case UInt8(ascii: "t"): return try literal("true", .bool(true))
@@ -128,28 +135,41 @@ package struct JSONParser {
         return value
     }
 
-    private mutating func object(level: Int) throws(JSONError) -> JSONObject {
+    private mutating func object(level: Int, like model: [JSONObject.Member]) throws(JSONError)
+        -> JSONObject
+    {
         var object = JSONObject()
+        // As long as the names are those of the model, none of them can be there twice.
+        var followsModel = !model.isEmpty && model.count < JSONParser.manyMembers && !isSkipping
+        if followsModel { object.members.reserveCapacity(model.count) }
         var names: Set<[UInt8]> = []
         index += 1
         while try hasElement(before: UInt8(ascii: "}"), isFirst: object.members.isEmpty) {
             guard next == UInt8(ascii: "\"") else {
                 throw syntaxError("a member's name is missing")
             }
-            let key = try string()
+            let place = object.members.count
+            followsModel =
+                followsModel && place < model.count && skipString(ifEqualTo: model[place].key)
+            let key = followsModel ? model[place].key : try string()
             if isSkipping { object.members.removeAll() }
             if object.members.count == JSONParser.manyMembers {
                 names = Set(object.members.map(\.key))
             }
             let isNew =
                 object.members.count < JSONParser.manyMembers
-                ? !object.members.contains { $0.key == key } : names.insert(key).inserted
+                ? followsModel || !object.members.contains { $0.key == key }
+                : names.insert(key).inserted
             guard isNew else { throw syntaxError("a member is there twice") }
             skipBlanks()
             guard next == UInt8(ascii: ":") else { throw syntaxError("a colon is missing") }
             index += 1
             skipBlanks()
-            object.members.append(JSONObject.Member(key: key, value: try value(level: level + 1)))
+            object.members.append(
+                JSONObject.Member(
+                    key: key,
+                    value: try value(
+                        level: level + 1, like: followsModel ? model[place].value : .null)))
         }
         return object
     }
@@ -158,7 +178,7 @@ package struct JSONParser {
         var elements: [JSONValue] = []
         index += 1
         while try hasElement(before: UInt8(ascii: "]"), isFirst: elements.isEmpty) {
-            let element = try value(level: level + 1)
+            let element = try value(level: level + 1, like: elements.last ?? .null)
             if !isSkipping || elements.isEmpty { elements.append(element) }
         }
         return elements
@@ -189,6 +209,12 @@ extension JSONParser {
         let integerDigits = skipDigits()
         guard integerDigits > 0, !isZero || integerDigits == 1 else {
             throw syntaxError("a number is malformed")
+        }
+        if integerDigits <= 18, next.map(".eE".utf8.contains) != true {
+            let size = bytes[(index - integerDigits)..<index].reduce(Int64(0)) {
+                10 &* $0 &+ Int64($1 &- 0x30)
+            }
+            return .integer(index - start > integerDigits ? -size : size)
         }
         if next == UInt8(ascii: ".") {
             index += 1
@@ -236,6 +262,20 @@ extension JSONParser {
                 throw syntaxError("a string has a control character")
             }
         }
+    }
+
+    /// Skips the next string if it has exactly these bytes, without an escape.
+    private mutating func skipString(ifEqualTo text: [UInt8]) -> Bool {
+        let (start, end) = (index + 1, index + 1 + text.count)
+        guard end < bytes.count, bytes[end] == UInt8(ascii: "\"") else { return false }
+        for offset in text.indices {
+            let byte = text[offset]
+            guard bytes[start + offset] == byte, byte >= 0x20, byte != UInt8(ascii: "\""),
+                byte != UInt8(ascii: "\\")
+            else { return false }
+        }
+        index = end + 1
+        return true
     }
 
     /// Skips characters of a string up to an escape, a control character or the end.

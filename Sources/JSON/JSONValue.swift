@@ -68,7 +68,8 @@ package struct JSONObject: Equatable, Sendable {
 
     package subscript(_ name: StaticString) -> JSONValue? {
         name.withUTF8Buffer { wanted in
-            members.first { $0.key.elementsEqual(wanted) }?.value
+            members.firstIndex { $0.key.count == wanted.count && $0.key.elementsEqual(wanted) }.map
+            { members[$0].value }
         }
     }
 }

@@ -127,6 +127,24 @@ extension JSONWriter {
         #expect(try parse("\t[ ]\r\n") == .array([]))
     }
 
+    /// The parser expects the names of the element before.
+    @Test(arguments: [
+        #"{"a":3,"bc":{"d":4}}"#, #"{"bc":1,"a":2}"#, #"{"a":1}"#, #"{"a":1,"b":2}"#,
+        #"{"a":1,"bcd":2}"#, #"{"a":1,"bc":[],"e":-0}"#, #"{"\u0061":1,"bc":{"e":1}}"#, "{}", "7",
+    ])
+    func `an element does not depend on the one before`(second: String) throws {
+        let first = #"{"a":1,"bc":{"d":2}}"#
+        #expect(try parse("[\(first),\(second)]") == .array([parse(first), parse(second)]))
+    }
+
+    @Test(arguments: [
+        #"[{"a":1,"b":2},{"a":1,"a":2}]"#, #"[{"a":1,"b":2},{"b":1,"b":2}]"#,
+        #"[{"a":1},{"a":1,"a":2}]"#, #"[{"a\"":1},{"a"":1}]"#, #"[{"a":1},{"a"#,
+    ])
+    func `an element is checked although it looks like the one before`(text: String) {
+        #expect(throws: (any Error).self) { try parse(text) }
+    }
+
     @Test(arguments: [
         "", " ", "nul", "truex", "[1,]", "[,1]", "[1 2]", "{", "{\"a\"}", "{\"a\":}", "{\"a\":1,}",
         "{a:1}", "{'a':1}", "[1]]", "1 2", "01", "-", "1.", ".5", "1e", "+1", "0x1", "NaN",
