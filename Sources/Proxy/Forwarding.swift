@@ -192,8 +192,12 @@ struct Forwarding: Sendable {
 
     /// The spelling under which the client looks for a header, such as `Idempotency-Key`.
     private static func capitalized(_ name: ArraySlice<UInt8>) -> String {
-        String(decoding: name, as: UTF8.self).lowercased()
-            .split(separator: "-", omittingEmptySubsequences: false)
-            .map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined(separator: "-")
+        var isFirst = true
+        let letters = name.map { byte in
+            defer { isFirst = byte == UInt8(ascii: "-") }
+            let isLetter = UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte | 0x20
+            return !isLetter ? byte : isFirst ? byte & ~0x20 : byte | 0x20
+        }
+        return String(decoding: letters, as: UTF8.self)
     }
 }

@@ -33,17 +33,23 @@ final class NodeWatch: Sendable {
         _ node: Endpoint, _ work: @escaping @Sendable () async -> Value
     ) async -> Value {
         let task = Task(operation: work)
-        let number = state.withLock { state in
-            state.lastNumber += 1
-            state.waits[state.lastNumber] = Wait(node: node) { task.cancel() }
-            return state.lastNumber
-        }
-        defer { state.withLock { $0.waits[number] = nil } }
+        let end = begin(at: node) { task.cancel() }
+        defer { end() }
         return await withTaskCancellationHandler {
             await task.value
         } onCancel: {
             task.cancel()
         }
+    }
+
+    /// Notes a wait. The result must be called at its end.
+    func begin(at node: Endpoint, leave: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
+        let number = state.withLock { state in
+            state.lastNumber += 1
+            state.waits[state.lastNumber] = Wait(node: node, leave: leave)
+            return state.lastNumber
+        }
+        return { self.state.withLock { $0.waits[number] = nil } }
     }
 
     /// Probes until the task is cancelled.
@@ -106,11 +112,9 @@ struct WatchedTransport: AviaryTransport {
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
         -> Result<Answer, TransportFailure>
     {
-        await watch.during(endpoint) {
-            let reply = await transport.send(request, to: endpoint, patience: patience)
-            guard case .failure(let failure) = reply, Task.isCancelled else { return reply }
-            return .failure(
-                TransportFailure(stage: failure.stage, reason: "it is silent or not ready"))
+        var request = request
+        request.supervise = { end in watch.begin(at: endpoint) { end("it is silent or not ready") }
         }
+        return await transport.send(request, to: endpoint, patience: patience)
     }
 }

@@ -75,7 +75,7 @@ final class ProxyHandler: HTTPHandler {
         guard !isWrite || beginWrite() else {
             return Problem(.stopping, "The proxy is stopping.").response()
         }
-        let task = Task {
+        let task = Task(executorPreference: ConnectionThread.shared) { [self] in
             await relay.pass(request, forwarding, withheld: withheld, to: exchange)
             if isWrite { writes.withLock { $0.count -= 1 } }
         }

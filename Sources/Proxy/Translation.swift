@@ -9,7 +9,7 @@ import TLS
 /// Makes the client's response from the result of a call.
 struct Translation {
     /// These headers concern only the connection to the node.
-    private static let localHeaders: Set<String> = [
+    private static let localHeaders: [String] = [
         "aviary-ensemble", "aviary-members", "connection", "content-length", "date", "keep-alive",
         "transfer-encoding",
     ]
@@ -71,11 +71,10 @@ struct Translation {
     func response(to answer: Answer, stream: HTTPBodyStream? = nil) -> HTTPResponse {
         var headers = HTTPResponseHeaders()
         for (name, value) in answer.headers {
-            let lowercased = name.lowercased()
-            if Self.localHeaders.contains(lowercased) { continue }
-            if hasProxysKey, lowercased == "aviary-key-next" { continue }
+            if Self.localHeaders.contains(where: name.isFieldName) { continue }
+            if hasProxysKey, name.isFieldName("aviary-key-next") { continue }
             // A browser would ask for a password, although the login is the trouble.
-            let isOfLogin = withheld == nil && lowercased == "www-authenticate"
+            let isOfLogin = withheld == nil && name.isFieldName("www-authenticate")
             headers.add(foreignName: name, value: isOfLogin ? #"Bearer realm="aviary""# : value)
         }
         // The dashboard recognizes the proxy by this header.

@@ -171,7 +171,11 @@ struct CallState {
 
     /// Why a request must not leave.
     private func obstacle(to request: Request, _ context: CallContext) -> AviaryError? {
-        guard request.headers.allSatisfy({ ($0 + $1).utf8.allSatisfy { $0 >= 0x20 } }) else {
+        guard
+            request.headers.allSatisfy({
+                $0.utf8.allSatisfy { $0 >= 0x20 } && $1.utf8.allSatisfy { $0 >= 0x20 }
+            })
+        else {
             return AviaryError(.usage, "a token, a user, a tag or a fence must be one line")
         }
         if isKeyTooOld(context.now) { return Self.keyTooOld }

@@ -42,6 +42,9 @@ public struct AviaryRequest: Sendable {
     package var file: (descriptor: Int32, size: Int?, onSent: @Sendable (Int) -> Void)?
     /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.
     package var sink: (@Sendable ([UInt8]) -> Void)?
+    /// Gets a function that ends the request with a reason, and returns one that is called at its end.
+    package var supervise:
+        (@Sendable (_ end: @escaping @Sendable (String) -> Void) -> @Sendable () -> Void)?
     /// The limit for the answer of a server that is no node.
     package var maxAnswerBytes: Int = .max
 
@@ -200,7 +203,10 @@ public struct AviaryRequest: Sendable {
         return request
     }
 
-    static func newKey() -> String { UUID().uuidString.lowercased().filter { $0 != "-" } }
+    static func newKey() -> String {
+        let digits = String(UInt128.random(in: .min ... .max), radix: 16)
+        return String(repeating: "0", count: 32 - digits.utf8.count) + digits
+    }
 
     /// Whether the node may be silent for longer than during an ordinary wait.
     var isSlow: Bool { patience ?? .zero > .seconds(60) }
@@ -234,17 +240,20 @@ public struct AviaryRequest: Sendable {
 
     /// Percent-encodes everything except letters, digits and `-._~/`.
     public static func escaped(_ bytes: some Sequence<UInt8>) -> String {
-        bytes.map { byte in
-            let character = Character(Unicode.Scalar(byte))
-            let isPlain =
-                character.isASCII
-                && (character.isLetter || character.isNumber || "-._~/".contains(character))
-            return isPlain ? "\(character)" : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
-        }.joined()
+        var text: [UInt8] = []
+        for byte in bytes {
+            switch Unicode.Scalar(byte) {
+            case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~", "/": text.append(byte)
+            default: text += ((byte < 16 ? "%0" : "%") + String(byte, radix: 16)).utf8
+            }
+        }
+        return String(decoding: text, as: UTF8.self)
     }
 }
 
 extension Duration {
     /// The form for the HTTP interface.
-    var text: String { "\(Int64(self / .milliseconds(1)))ms" }
+    var text: String {
+        "\(components.seconds * 1_000 + components.attoseconds / 1_000_000_000_000_000)ms"
+    }
 }

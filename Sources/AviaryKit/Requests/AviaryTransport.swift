@@ -60,7 +60,7 @@ public struct AviaryAnswer: Sendable {
 
     /// The first field of this name, in any case; nil if there is none.
     public func header(_ name: String) -> String? {
-        headers.first { $0.name.lowercased() == name.lowercased() }?.value
+        headers.firstIndex { $0.name.isFieldName(name) }.map { headers[$0].value }
     }
 
     /// False for the page of a proxy or of another server. Such a page confirms nothing.
@@ -95,5 +95,13 @@ public struct AviaryAnswer: Sendable {
         } catch {
             throw AviaryError(.other, "the answer is no \(type): \(error)")
         }
+    }
+}
+
+extension String {
+    /// Whether two names of header fields are equal, apart from the case of their letters.
+    package func isFieldName(_ other: String) -> Bool {
+        utf8.count == other.utf8.count
+            && (self == other || zip(utf8, other.utf8).allSatisfy { $0 | 0x20 == $1 | 0x20 })
     }
 }

@@ -20,7 +20,7 @@ final class ConnectionPool: Sendable {
     /// For how long the connections of a burst stay.
     private static let surplusTime: Duration = .seconds(2)
 
-    private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+    private let loop: any EventLoop = ConnectionThread.shared.loop
     private let capacity: Int
     private let serverName: String?
     /// The newest comes last.
@@ -66,6 +66,10 @@ final class ConnectionPool: Sendable {
                 begin(on: $0, isOld: false)
             }
         }
+        let whenOver = request.supervise? {
+            outcome.succeed(.failure(TransportFailure(stage: .sent, reason: $0)))
+        }
+        defer { whenOver?() }
         return await withTaskCancellationHandler {
             await withCheckedContinuation { caller in
                 outcome.futureResult.whenSuccess { caller.resume(returning: $0) }

@@ -30,6 +30,9 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     private var isKeptAlive: Bool = false
     private var ending: Ending = .spent
     private var streamedBody: StreamedBody?
+    /// When bytes have last been sent or received.
+    private var lastProgress: NIODeadline = .now()
+    private var timer: Scheduled<Void>?
 
     init(
         request: Request, endpoint: Endpoint, isOnOldConnection: Bool,
@@ -46,20 +49,24 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         on channel: any Channel, attemptTimeout: Duration, whenOver: @escaping (Ending) -> Void
     ) {
         let pipeline = channel.pipeline.syncOperations
-        let timer = IdleStateHandler(allTimeout: TimeAmount(attemptTimeout))
+        checkSilence(on: channel.eventLoop, limit: TimeAmount(attemptTimeout))
         do {
-            try pipeline.addHandler(timer, position: .first)
-            try pipeline.addHandler(self)
+            try pipeline.addHandler(self, name: "exchange")
         } catch {
             fail(Failure(error).reason)
         }
         outcome.futureResult.assumeIsolated().whenSuccess { [self] _ in
             // A stream may be silent for any time.
-            if ending == .reusable || ending == .streaming {
-                pipeline.removeHandler(timer, promise: nil)
-            }
+            timer.take()?.cancel()
             if ending == .reusable { pipeline.removeHandler(self, promise: nil) }
             whenOver(ending)
+        }
+    }
+
+    private func checkSilence(on loop: any EventLoop, limit: TimeAmount) {
+        guard NIODeadline.now() < lastProgress + limit else { return fail("no answer in time") }
+        timer = loop.assumeIsolated().scheduleTask(deadline: lastProgress + limit) {
+            self.checkSilence(on: loop, limit: limit)
         }
     }
 
@@ -68,7 +75,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             version: .http1_1,
             method: HTTPMethod(rawValue: request.readingMethod ?? request.method.rawValue),
             uri: request.target,
-            headers: HTTPHeaders(request.headers.sorted(by: <).map { ($0, $1) }))
+            headers: HTTPHeaders(request.headers.map { ($0, $1) }))
         if request.headers["Host"] == nil {
             head.headers.add(name: "Host", value: endpoint.authority)
         }
@@ -94,7 +101,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         guard exchange(&stage, with: .sent) == .connecting else { return }
         context.write(wrapOutboundOut(.body(.byteBuffer(.init(bytes: request.body)))), promise: nil)
         context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
-            self.isFullySent = true
+            (self.isFullySent, self.lastProgress) = (true, .now())
         }
     }
 
@@ -108,12 +115,14 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         let buffer = ByteBuffer(bytes: piece[..<count])
         context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(buffer)))).assumeIsolated()
             .whenSuccess {
+                self.lastProgress = .now()
                 onSent(count)
                 context.eventLoop.assumeIsolated().execute { self.sendNextPiece(context) }
             }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        lastProgress = .now()
         switch unwrapInboundIn(data) {
         case .head(let head) where head.status == .continue:
             sendNextPiece(context)
@@ -148,10 +157,6 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
         guard streamedBody != nil else { return }
         ending = .streaming
         outcome.succeed(.success(head))
-    }
-
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is IdleStateHandler.IdleStateEvent { fail("no answer in time") }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
