@@ -2424,6 +2424,8 @@ paths:
 
   /signed-in:
     parameters:
+      - $ref: '#/components/parameters/ifNoneMatch'
+      - $ref: '#/components/parameters/ifMatchRead'
       - $ref: '#/components/parameters/requestID'
       - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
@@ -2439,10 +2441,12 @@ paths:
           content:
             text/html:
               schema: {type: string}
+        '304': {$ref: '#/components/responses/NotModified'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -3771,6 +3775,8 @@ paths:
 
   /:
     parameters:
+      - $ref: '#/components/parameters/ifNoneMatch'
+      - $ref: '#/components/parameters/ifMatchRead'
       - $ref: '#/components/parameters/requestID'
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/requestTimeout'
@@ -3785,10 +3791,12 @@ paths:
           content:
             text/html:
               schema: {type: string}
+        '304': {$ref: '#/components/responses/NotModified'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -3803,6 +3811,8 @@ paths:
           required: true
           schema: {type: string}
           example: style.css
+        - $ref: '#/components/parameters/ifNoneMatch'
+        - $ref: '#/components/parameters/ifMatchRead'
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/requestTimeout'
@@ -3821,11 +3831,13 @@ paths:
               schema: {type: string}
             image/svg+xml:
               schema: {type: string}
+        '304': {$ref: '#/components/responses/NotModified'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 

@@ -1,6 +1,5 @@
 import APITypes
 import Access
-import CDashboard
 import COpenAPI
 import HTTPServer
 import JSON
@@ -30,8 +29,7 @@ struct StaticResources: Sendable {
     }
 
     private func file(_ name: String, _ call: Call) throws(Problem) -> Reply {
-        var size = 0
-        guard let content = aviary_dashboard_file(name, &size) else { throw Problem(.noRoute) }
+        guard let file = EmbeddedFile.named(name) else { throw Problem(.noRoute) }
         let type: StaticString =
             switch name.split(separator: ".").last {
             case "html": "text/html; charset=utf-8"
@@ -40,22 +38,22 @@ struct StaticResources: Sendable {
             case "svg": "image/svg+xml"
             default: "text/javascript; charset=utf-8"
             }
-        let body = Array(UnsafeBufferPointer(start: content, count: size))
-        // The dashboard's files have no tag, because their policy changes with the members.
-        let tag =
-            call.match.traits.contains(.anyOrigin)
-            ? EntityTag(opaque: Array(Digest.sha256(body).hexadecimal.utf8.prefix(16))) : nil
-        if let tag,
-            let known = try call.notModifiedResponse(
-                tag, ReadCondition(headers: call.headers), zxid: node.servedZxid)
+        // The policy names the members, which foreign pages need not know.
+        let policy = call.match.traits.contains(.anyOrigin) ? nil : contentPolicy
+        // A browser keeps a file with its policy, so a new policy needs a new tag.
+        let version =
+            policy.map { "." + Digest.sha256(Array($0.utf8)).hexadecimal.prefix(16) } ?? ""
+        let tag = EntityTag(opaque: Array((file.digest + version).utf8))
+        if let known = try call.notModifiedResponse(
+            tag, ReadCondition(headers: call.headers), zxid: node.servedZxid)
         {
             return .now(known)
         }
-        var response = call.response(zxid: node.servedZxid, tag: tag, type: type, body)
-        // The policy names the members, which foreign pages need not know.
-        if !call.match.traits.contains(.anyOrigin) {
-            response.headers.add("Content-Security-Policy", contentPolicy)
-        }
+        let compressed = call.headers.acceptsGzip ? file.compressed : nil
+        var response = call.response(
+            zxid: node.servedZxid, tag: tag, type: type, compressed ?? file.content)
+        if compressed != nil { response.headers.add("Content-Encoding", "gzip") }
+        if let policy { response.headers.add("Content-Security-Policy", policy) }
         response.headers.add("X-Content-Type-Options", "nosniff")
         response.headers.add("Referrer-Policy", "no-referrer")
         return .now(response)

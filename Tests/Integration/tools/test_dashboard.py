@@ -1,6 +1,7 @@
 """The dashboard in Chromium. Screenshots are written to .build/screenshots."""
 
 import contextlib
+import gzip
 import json
 import random
 import re
@@ -153,6 +154,15 @@ def test_the_page_loads_nothing_from_elsewhere(shared):
     stranger = {"Origin": "http://127.0.0.1:1"}
     assert "Access-Control-Allow-Origin" not in shared[1].http.get("/v1/cluster", **stranger).headers
     shared[1].http.put(znode("/x"), **stranger).problem(403, "forbidden")
+
+
+def test_a_file_is_compressed_and_sent_only_once(shared):
+    plain = shared[1].http.get("/dashboard/style.css").expect(200)
+    small = shared[1].http.get("/dashboard/style.css", Accept_Encoding="gzip").expect(200)
+    assert gzip.decompress(small.body) == plain.body and len(small.body) < len(plain.body) / 2
+    assert "Accept-Encoding" in small.headers["Vary"]
+    shared[1].http.get("/dashboard/style.css", If_None_Match=small.etag).expect(304)
+    shared[1].http.get("/", If_None_Match=small.etag).expect(200)
 
 
 def test_the_ensemble(shared, visit):

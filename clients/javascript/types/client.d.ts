@@ -1,8 +1,4 @@
-/**
- * @typedef {{ czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number,
- *   cversion: number, aversion: number, dataLength: number, numChildren: number, mode: string,
- *   ephemeralOwner: string | null, ttlMs: number | null }} Stat
- */
+/** @typedef {import('./client/znode.js').Stat} Stat */
 /** @typedef {{ path: string, text?: string, bytes: Uint8Array, stat: Stat, tag: string }} Znode */
 /** @typedef {{ zxid: string, path?: string, stat?: Stat, results?: { op: string, path: string }[] }} Written */
 /**
@@ -59,7 +55,15 @@ export class Aviary {
      * @returns The node's answer.
      * @throws {AviaryError} The node's problem.
      */
-    request(target: string, request?: import("./client/exchange.js").Request | undefined): Promise<import("./client/exchange.js").Answer>;
+    request(target: string, request?: import("./client/exchange.js").Request | undefined): Promise<{
+        status: number;
+        headers: Headers;
+        text: string;
+        json: any;
+        tag: string;
+        zxid: string;
+        node: string;
+    }>;
     /**
      * Null if the znode does not exist.
      * @param {string} path
@@ -264,21 +268,7 @@ export class Aviary {
     /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
     private write;
 }
-export type Stat = {
-    czxid: string;
-    mzxid: string;
-    pzxid: string;
-    ctime: number;
-    mtime: number;
-    version: number;
-    cversion: number;
-    aversion: number;
-    dataLength: number;
-    numChildren: number;
-    mode: string;
-    ephemeralOwner: string | null;
-    ttlMs: number | null;
-};
+export type Stat = import('./client/znode.js').Stat;
 export type Znode = {
     path: string;
     text?: string;
@@ -309,7 +299,7 @@ export type Operation = {
     acl?: {
         scheme: string;
         id: string;
-        perms: ("read" | "write" | "create" | "delete" | "admin")[];
+        perms: ("delete" | "read" | "write" | "create" | "admin")[];
     }[];
 };
 export type Event = {
@@ -335,7 +325,7 @@ export type Writing = {
     acl?: {
         scheme: string;
         id: string;
-        perms: ("read" | "write" | "create" | "delete" | "admin")[];
+        perms: ("delete" | "read" | "write" | "create" | "admin")[];
     }[];
     signal?: AbortSignal;
 };

@@ -19,9 +19,9 @@ export class KeySlots {
     take(token: string | null, random: Pick<Crypto, 'getRandomValues'>): KeySlot;
     /**
      * @param {KeySlot} slot
-     * @param {Headers} headers Those of the successful answer to the slot's write.
+     * @param {Pick<Headers, 'get' | 'has'>} headers Those of the successful answer to the slot's write.
      */
-    keepIfOffered(slot: KeySlot, headers: Headers): void;
+    keepIfOffered(slot: KeySlot, headers: Pick<Headers, 'get' | 'has'>): void;
     /** @private */
     private dropAllIfIdle;
 }

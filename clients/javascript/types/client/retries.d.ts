@@ -1,8 +1,8 @@
 /**
  * For how long keys are kept, according to a node's answer.
- * @param {Headers} headers
+ * @param {Pick<Headers, 'get' | 'has'>} headers
  */
-export function retentionIn(headers: Headers): number;
+export function retentionIn(headers: Pick<Headers, 'get' | 'has'>): number;
 /**
  * Whether the next address gets the request after this error.
  * @param {import('./error.js').AviaryError} error
@@ -47,11 +47,11 @@ export class Key {
     get advice(): string;
     /**
      * Whether this success came so late that the nodes may have forgotten an earlier copy.
-     * @param {Headers} headers
+     * @param {Pick<Headers, 'get' | 'has'>} headers
      */
-    mayHaveDoubled(headers: Headers): boolean;
-    /** @param {Headers} headers */
-    noteAnswer(headers: Headers): void;
+    mayHaveDoubled(headers: Pick<Headers, 'get' | 'has'>): boolean;
+    /** @param {Pick<Headers, 'get' | 'has'>} headers */
+    noteAnswer(headers: Pick<Headers, 'get' | 'has'>): void;
     /**
      * The key's age counts from the first attempt whose outcome is unknown.
      * @param {() => number} age That of the attempt.
