@@ -264,7 +264,7 @@ bench-micro: ## Measure the hot paths, each alone; 6 minutes for the first build
 .PHONY: bench-build
 bench-build: release
 	@scripts/install-dependencies bench
-	for product in Load Floor TreeBench; do $(BUILD_RELEASE) --product "$$product"; done
+	for product in Load Floor SwiftLoad TreeBench; do $(BUILD_RELEASE) --product "$$product"; done
 
 .PHONY: docs
 docs: build ## Write the generated reference pages, openapi/aviary.json, and the client's types.

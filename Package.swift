@@ -281,6 +281,12 @@ let package = Package(
             swiftSettings: strict),
         .systemLibrary(name: "CLinux", path: "Benchmarks/programs/CLinux"),
 
+        // Times the calls of the Swift client.
+        .executableTarget(
+            name: "SwiftLoad", dependencies: ["AviaryClient"],
+            path: "Benchmarks/programs/SwiftLoad",
+            swiftSettings: strict),
+
         // What the machine itself takes for an answer, a sync and a round trip.
         .executableTarget(
             name: "Floor", dependencies: ["CMicroHTTPD"], path: "Benchmarks/programs/Floor"),

@@ -26,6 +26,7 @@ import time
 import traceback
 from pathlib import Path
 
+import callers.section
 import client_port
 import delays.section
 import documents
@@ -62,6 +63,7 @@ class Sections(Bench):
     gradual = gradual_failures.section
     sustained = sustained.section
     locks = locks.section
+    callers = callers.section.section
 
     def __init__(self, options, folder):
         super().__init__(options, folder)
@@ -125,7 +127,7 @@ class Sections(Bench):
             else:
                 self.peaks["GET"] = {name: statistics.median(each) for name, each in rates.items()}
                 targets = [(ZOOKEEPER, ">=", 1.5)]
-                self.add(what, "/s", rates, *targets, headline="plain GET: no TLS, local; etcd through JSON")
+                self.add(what, "/s", rates, *targets, headline="local GET, which may be stale: no TLS; etcd through JSON")
                 self.add_cpu(what, found, (BARE, "<=", 2))
                 what += ", and the bare server sends Aviary's answer"
                 same = {AVIARY: rates[AVIARY], BARE: [each["rate"] for each in answers]}
@@ -133,17 +135,21 @@ class Sections(Bench):
                 self.add_cpu(what, {AVIARY: found[AVIARY], BARE: answers})
 
     def linearizable(self):
-        found = self.alternate(
-            {
-                system.name: lambda system=system: self.measure(
-                    system, system.servers[:1], system.read(linearizable=True), 64
-                )
-                for system in (self.aviary, self.etcd, self.consul)
-            }
-        )
-        rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
-        self.add("GET, linearizable, 64 connections", "/s", rates)
-        self.add_cpu("GET, linearizable, 64 connections", found)
+        """The default GET, at a follower and at the leader."""
+        for place, role in ((0, "a follower"), (-1, "the leader")):
+            found = self.alternate(
+                {
+                    system.name: lambda system=system, place=place: self.measure(
+                        system, [system.servers[place]], system.read(linearizable=True), 64
+                    )
+                    for system in (self.aviary, self.etcd, self.consul)
+                }
+            )
+            rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
+            what = f"GET, linearizable, at {role}, 64 connections"
+            headline = f"plain GET, linearizable, at {role}: no TLS; etcd through JSON"
+            self.add(what, "/s", rates, (ETCD, ">=", 3), headline=headline)
+            self.add_cpu(what, found)
 
     def writes(self):
         """Sets of one of 1,000 znodes, through all three nodes."""
@@ -487,7 +493,7 @@ QUICK = ("reads", "linearizable", "writes", "transactions", "latencies", "docume
 # These use the systems that `begin` starts.
 SHARING = (*QUICK, "protocol")
 FULL = (
-    "delays", "tls", "sustained", "locks", "fleet", "idle", *SHARING, "failovers", "gradual",
+    "delays", "tls", "sustained", "locks", "callers", "fleet", "idle", *SHARING, "failovers", "gradual",
     "million", "syncs", "waits", "children", "growth", "loops", "nodes",
 )
 

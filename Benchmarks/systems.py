@@ -262,7 +262,7 @@ class Aviary(System):
         return wait_until("a leader", found) - 1
 
     def read(self, linearizable=False):
-        query = "?consistency=linearizable" if linearizable else "?consistency=local"
+        query = "" if linearizable else "?consistency=local"
         return ["http", "--target", f"/v1/znodes/bench/{{}}{query}"]
 
     def write(self, value=VALUE):

@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from bench import KEYS, Bench, Round, column
-from cost.deployment import CLIENT_FIELDS, PUT_QUERY
+from cost.deployment import CLIENT_FIELDS, GET_QUERY, PUT_QUERY
 from results import AVIARY, ETCD
 from secure import SecureAviary, SecureConsul, SecureEtcd
 from systems import wait_until
@@ -48,8 +48,7 @@ def request(system: Secure, work: str) -> tuple[str, str, str, dict[str, str]]:
     target, fields = named["--target"], {"Connection": "close"} if work == "connect" else {}
     if isinstance(system, SecureAviary):
         fields |= CLIENT_FIELDS
-        if is_write:
-            target += PUT_QUERY
+        target += PUT_QUERY if is_write else GET_QUERY if work == "GET" else ""
         if key := KEYS_OF_WRITES.get(work):
             fields["Idempotency-Key"] = key
     return named.get("--method", "GET"), target, named.get("--body", ""), fields

@@ -11,12 +11,11 @@ TOKEN = "0123456789abcdef" * 4
 # The header fields of a first attempt. A write also has an Idempotency-Key, usually of a slot.
 CLIENT_FIELDS = {
     "Accept": "*/*",
-    "Accept-Encoding": "gzip",
     "User-Agent": "aviary-client (Python)",
     "Authorization": f"Bearer {TOKEN}",
     "Request-Timeout": "1000ms",
 }
-GET_QUERY = "?consistency=linearizable"
+GET_QUERY = "?raw=true&consistency=linearizable"
 PUT_QUERY = "?parents=true"
 
 

@@ -58,7 +58,11 @@ def put_with_new_key(key: int) -> bytes:
 
 
 def read_document(_: int) -> bytes:
-    return message("GET", DOCUMENT + GET_QUERY + "&values=exact", CLIENT_FIELDS)
+    return message(
+        "GET",
+        DOCUMENT + "?consistency=linearizable&values=exact",
+        CLIENT_FIELDS | {"Accept-Encoding": "gzip"},
+    )
 
 
 def patch(values: int, *, if_match: bool = False) -> Callable[[int], bytes]:

@@ -71,8 +71,8 @@ class Fleet:
             )
         )
         self.ask("PUT", "/v1/documents/fleet", json=document(VALUES))
-        names = ("Accept-Encoding", "User-Agent", "Authorization")
-        fields = f"Host: {HOST}\r\n" + "".join(f"{n}: {CLIENT_FIELDS[n]}\r\n" for n in names)
+        fields = f"Host: {HOST}\r\nAccept-Encoding: gzip\r\n"
+        fields += "".join(f"{n}: {CLIENT_FIELDS[n]}\r\n" for n in ("User-Agent", "Authorization"))
         self.ports = [int(each.partition(":")[2]) for each in self.nodes.servers]
         command = [build_generator(bench.folder), fields, *self.ports]
         # The first one has the sessions, so that the subscribers cannot delay them there.
