@@ -12,7 +12,7 @@ extension EnsembleClient {
     /// Waits for the events after a cursor, and moves the cursor behind them.
     func nextEvents(
         of path: ZnodePath, scope: String, types: String? = nil, include: String = "value",
-        after cursor: inout String
+        wait: Duration = .seconds(10), after cursor: inout String
     ) async throws(AviaryError) -> [JSONValue] {
         let request = Request(
             .GET, "/v1/events", nil,
@@ -20,7 +20,7 @@ extension EnsembleClient {
                 "path": "\(path)", "scope": scope, "types": types, "include": include,
                 "since": cursor, "limit": "\(Self.eventsPerPage)",
             ])
-        let batch = try await sendUntilAnswered(request.waitingAsSubscription()).json()
+        let batch = try await sendUntilAnswered(request.waitingAsSubscription(wait)).json()
         cursor = batch[cell: "next"]
         return batch[all: "events"]
     }
@@ -84,11 +84,15 @@ struct WatchCommand: ClientCommand {
         var mustRead = false
         while true {
             do throws(AviaryError) {
-                if mustRead { (cursor, listed) = try await showCurrentState(client) }
+                if mustRead || listed?.timeUntilCheck == .zero {
+                    (cursor, listed) = try await showCurrentState(
+                        client, unless: mustRead ? nil : listed?.text)
+                }
                 mustRead = false
                 let events = try await client.nextEvents(
                     of: path.path, scope: children ? "children" : "node",
-                    types: "created,changed,deleted" + (children ? ",acl" : ""), after: &cursor)
+                    types: "created,changed,deleted",
+                    wait: min(listed?.timeUntilCheck ?? .seconds(10), .seconds(10)), after: &cursor)
                 if events.isEmpty { continue }
                 // The command gets only the newest state, and a page of events may be an older one.
                 mustRead = !command.isEmpty || children && listed?.apply(events) != true
@@ -122,10 +126,12 @@ struct WatchCommand: ClientCommand {
         }
     }
 
-    /// - Returns: The cursor after the state that was shown, and with `--children` that state.
-    private func showCurrentState(_ client: EnsembleClient) async throws(AviaryError) -> (
-        cursor: String, listed: WatchedChildren?
-    ) {
+    /// Shows the state, unless it is the list of children in `shown`. Returns the cursor after that
+    /// state, and with `--children` the state too.
+    private func showCurrentState(_ client: EnsembleClient, unless shown: [UInt8]? = nil)
+        async throws(AviaryError) -> (cursor: String, listed: WatchedChildren?)
+    {
+        let began = ContinuousClock.now
         // A new ensemble repeats zxids, so the cursor must name the history.
         let start = Request(.GET, "/v1/events", nil, ["path": "\(path.path)"])
         let history = try await client.send(start).json()[cell: "next"].suffix(8)
@@ -145,9 +151,11 @@ struct WatchCommand: ClientCommand {
         } catch  where error.kind == .notFound {
             found = []
         }
-        let listed = children ? WatchedChildren(found, of: path.path, isJSON: format.json) : nil
-        if let listed {
-            try await deliver(listed.text)
+        let listed =
+            children
+            ? WatchedChildren(found, of: path.path, isJSON: format.json, readSince: began) : nil
+        if let text = listed?.text {
+            if text != shown { try await deliver(text) }
         } else {
             if let znode = found.first, znode["stat"]?["numChildren"] != .integer(0),
                 DocumentNote(znode.znodeValue ?? []) != nil, isatty(STDERR_FILENO) == 1

@@ -12,16 +12,23 @@ struct WatchedChildren {
     private let isJSON: Bool
     /// Sorted by name.
     private var children: [Child] = []
-    /// Events may not tell what happens to a child that cannot be read.
-    private var hasHiddenChild: Bool = false
+    private var hasChanged: Bool = false
+    private let nextCheck: ContinuousClock.Instant
 
     /// `listed` are the children as a node lists them, with their values.
-    init(_ listed: [JSONValue], of folder: ZnodePath, isJSON: Bool) {
+    init(
+        _ listed: [JSONValue], of folder: ZnodePath, isJSON: Bool,
+        readSince start: ContinuousClock.Instant
+    ) {
+        nextCheck = start + (.now - start) * 10
         self.folder = folder
         self.isJSON = isJSON
         children = listed.map(child)
-        hasHiddenChild = listed.contains { $0.znodeValue == nil }
     }
+
+    /// No event tells of a child that cannot be read. So the folder is read again after a change, but for
+    /// at most a tenth of the time. Nil if nothing has changed since the last read.
+    var timeUntilCheck: Duration? { hasChanged ? max(nextCheck - .now, .zero) : nil }
 
     /// In the form of `ls --values`, or as a JSON array.
     var text: [UInt8] {
@@ -35,7 +42,7 @@ struct WatchedChildren {
 
     /// - Returns: False if the events do not say enough. The folder must then be read again.
     mutating func apply(_ events: [JSONValue]) -> Bool {
-        guard !hasHiddenChild else { return false }
+        hasChanged = true
         for event in events {
             let path = ZnodePath(event[cell: "path"])
             guard path != folder, path.parent == folder else { return false }
@@ -46,7 +53,7 @@ struct WatchedChildren {
                 children.removeSubrange(old)
                 continue
             }
-            guard event["type"] != .text("acl"), event["forgotten"] == nil,
+            guard event["forgotten"] == nil,
                 case .object(let object) = event,
                 let value = object.members.first(where: {
                     ["text", "base64"].contains(String(decoding: $0.key, as: UTF8.self))
