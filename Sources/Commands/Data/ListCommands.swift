@@ -12,7 +12,7 @@ extension EnsembleClient {
     @discardableResult
     func forEachPage(
         ofChildrenOf path: ZnodePath, include: String?, consistency: String,
-        maxStale: String? = nil,
+        maxStale: String? = nil, minZxid: String? = nil,
         at moment: String? = nil, _ body: ([JSONValue]) throws(AviaryError) -> Void
     ) async throws(AviaryError) -> String? {
         @Sendable func read(after cursor: String?) async -> Result<
@@ -25,7 +25,8 @@ extension EnsembleClient {
                     "cursor": cursor, "at": moment,
                     // A cursor has the zxid of the first page, and a node waits until it has that.
                     "consistency": cursor == nil ? consistency : "local", "maxStale": maxStale,
-                ])
+                ]
+            ).with(header: "Aviary-Min-Zxid", minZxid)
             do throws(AviaryError) {
                 let answer = try await send(request)
                 return .success((try answer.json(), answer.zxid))
@@ -141,12 +142,14 @@ struct TreeCommand: ClientCommand {
     var canAddLocal: Bool { freshness.needsQuorum }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
+        let first = try await client.send(freshness.read("/v1/znodes", path.path))
+        // Any state from this one on has all earlier writes, so the leader is asked only once.
+        let (top, zxid) = (try first.json(), freshness.needsQuorum ? first.zxid : nil)
         var lines = Lines()
         defer { lines.flush() }
         lines.add(line(of: top, at: path.path, label: "\(path.path)", in: FolderView(nil)))
         var levels: [Level] = []
-        var opening = startReading(top, at: path.path, level: 0, client).map {
+        var opening = startReading(top, at: path.path, level: 0, since: zxid, client).map {
             (path.path, top, $0)
         }
         while true {
@@ -162,7 +165,7 @@ struct TreeCommand: ClientCommand {
             while level.planned < level.children.count, level.readings.count < Self.maxReadings {
                 let child = level.children[level.planned]
                 level.readings[level.planned] = startReading(
-                    child, at: level.path(of: child), level: levels.count + 1, client)
+                    child, at: level.path(of: child), level: levels.count + 1, since: zxid, client)
                 level.planned += 1
             }
             let child = level.children[level.shown]
@@ -204,7 +207,7 @@ struct TreeCommand: ClientCommand {
 
     /// Nil if no children of the znode are shown.
     private func startReading(
-        _ znode: JSONValue, at path: @autoclosure () -> ZnodePath, level: Int,
+        _ znode: JSONValue, at path: @autoclosure () -> ZnodePath, level: Int, since zxid: String?,
         _ client: EnsembleClient
     ) -> Reading? {
         guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max,
@@ -215,8 +218,8 @@ struct TreeCommand: ClientCommand {
             var children: [JSONValue] = []
             do throws(AviaryError) {
                 try await client.forEachPage(
-                    ofChildrenOf: path, include: "stat,data", consistency: freshness.consistency,
-                    maxStale: freshness.maximumAge, at: freshness.at?.text
+                    ofChildrenOf: path, include: "stat,data", consistency: "local",
+                    maxStale: freshness.maximumAge, minZxid: zxid, at: freshness.at?.text
                 ) { children += $0 }
                 return (children, nil)
             } catch {
