@@ -1,13 +1,18 @@
 """Reads that wait for changes, until the client is closed."""
 
+import asyncio
 from collections.abc import AsyncGenerator
 from typing import Any
 
 from ._connection import Request
+from ._http import Response
 from ._json import copied
 from ._reader import Reader
 from ._sender import Sender
+from ._tasks import cancel
 from ._values import Event, bytes_of, expecting
+
+_PAGE = 5000
 
 
 async def states(sender: Sender, target: str, **query: str) -> AsyncGenerator[Any, None]:
@@ -25,29 +30,39 @@ async def changes(
     sender: Sender, path: str, since: str | None, scope: str
 ) -> AsyncGenerator[list[Event], None]:
     """The events, a page at a time."""
-    wait, spread = 0, sender.spread()
+    spread = sender.spread()
+
+    async def read(cursor: str | None, wait: int) -> Response:
+        query = {"path": path, "scope": scope, "since": cursor, "include": "value", "limit": _PAGE}
+        # At another node, "now" could be before the client's last write.
+        via = sender if sender.writes and not cursor else spread
+        return await via.persist(
+            Request("GET", "/v1/events", query, wait=wait, subscribes=bool(wait))
+        )
+
+    ahead: list[asyncio.Task[Response]] = []
     with expecting("closed"):
-        while True:
-            query = {
-                "path": path,
-                "scope": scope,
-                "since": since,
-                "include": "value",
-                "limit": 5000,
-            }
-            # At another node, "now" could be before the client's last write.
-            via = sender if sender.writes and not since else spread
-            request = Request("GET", "/v1/events", query, wait=wait, subscribes=bool(wait))
-            page = (await via.persist(request)).json()
-            since, wait = page["next"], 10
-            yield [
-                Event(
-                    each["path"],
-                    bytes_of(each),
-                    each["type"],
-                    each["zxid"],
-                    each.get("stat"),
-                    "forgotten" in each,
-                )
-                for each in page["events"]
-            ]
+        try:
+            page = (await read(since, 0)).json()
+            while True:
+                # After a full page, the node prepares the next one while the caller has this one.
+                if len(page["events"]) >= _PAGE:
+                    ahead.append(asyncio.create_task(read(page["next"], 0)))
+                    # The caller may leave before it has seen a failure.
+                    ahead[0].add_done_callback(lambda task: task.cancelled() or task.exception())
+                    await asyncio.sleep(0)
+                yield [*map(_event, page["events"])]
+                page = (await (ahead.pop() if ahead else read(page["next"], 10))).json()
+        finally:
+            await cancel(ahead)
+
+
+def _event(told: dict[str, Any]) -> Event:
+    return Event(
+        told["path"],
+        bytes_of(told),
+        told["type"],
+        told["zxid"],
+        told.get("stat"),
+        "forgotten" in told,
+    )

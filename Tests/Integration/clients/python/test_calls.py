@@ -2,6 +2,7 @@
 
 import asyncio
 import copy
+import itertools
 import logging
 from concurrent.futures import ThreadPoolExecutor
 
@@ -203,13 +204,26 @@ def test_a_lock_decorates_a_function(client, path):
 def test_a_header_of_the_caller_replaces_the_usual_one_in_any_case(client):
     request = Request("GET", "/v1/cluster", headers={"user-agent": "mine"})
     head, _ = client._client._connection._message("http://127.0.0.1:1", request, 1)
-    assert [line for line in head.lower().split(b"\r\n") if b"agent" in line] == [b"user-agent: mine"]
+    assert [line for line in head.lower().split(b"\r\n") if b"agent" in line] == [
+        b"user-agent: mine"
+    ]
 
 
-@pytest.mark.parametrize("value", [b"", "\ufeff\u00e4\n\"".encode(), b"\xff\0" * 400_000], ids=len)
+@pytest.mark.parametrize("value", [b"", '\ufeff\u00e4\n"'.encode(), b"\xff\0" * 400_000], ids=len)
 def test_get_gives_the_stat_and_the_tag_of_the_json_form(client, path, value):
     client.set(f"{path}/child", "")
     client.set(path, value)
     found, answer = client.get(path), client.request("GET", f"/v1/znodes{path}")
     assert (found.data, found.stat) == (value, answer.json()["stat"])
     assert found.tag == answer.headers["ETag"]
+
+
+def test_events_of_several_pages_come_once_and_in_order(client, path):
+    since = client.set(path, "").zxid
+    paths = [f"{path}/{number}" for number in range(11_000)]
+    for first in range(0, len(paths), 1000):
+        client.transaction([{"op": "create", "path": each} for each in paths[first : first + 1000]])
+    # The first reader leaves while the next page is being read.
+    for count in (1, len(paths)):
+        events = itertools.islice(client.events(path, since=since), count)
+        assert [event.path for event in events] == paths[:count]
