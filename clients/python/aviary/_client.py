@@ -6,7 +6,7 @@ import os
 import string
 import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, aclosing
 from inspect import isawaitable
 from pathlib import Path
 from typing import Any, Literal, Self, TypedDict, Unpack
@@ -289,9 +289,12 @@ class AsyncAviary:
 
         Fails with `cursor-expired` if the history no longer has the next one.
         """
-        async for page in changes(self._sender, path, since, scope):
-            for event in page:
-                yield event
+        async with aclosing(changes(self._sender, path, since, scope)) as pages:
+            async for page in pages:
+                for event in page:
+                    if self._sender.lifetime.is_over:
+                        return
+                    yield event
 
     def session(self, timeout: float = 20) -> AbstractAsyncContextManager[Session]:
         """Gives a block a session for ephemerals. It expires `timeout` after its last renewal."""

@@ -22,6 +22,7 @@ from ._socket_link import SocketLink
 from ._token import Token
 from ._token_function import GetToken
 from ._values import AviaryError, Outcome
+from ._waiting import SilenceError, require_same_process
 
 log = logging.getLogger("aviary")
 
@@ -138,6 +139,7 @@ class Connection:
         self, node: str, request: Request, patience: float, limit: float
     ) -> Response:
         """The node may be silent for `patience` seconds, and take `limit` seconds in all."""
+        require_same_process()
         end, patience, address = time.monotonic() + limit, min(patience, limit), _address(node)
         head, body = self._message(node, request, patience)
         pool, is_renewal = self.pools.current(), request.is_renewal
@@ -148,13 +150,18 @@ class Connection:
             link = link or await SocketLink.open(address.host, address.port, tls, min(patience, 3))
             # The machine may have slept while it was connecting.
             if request.is_expired:
-                raise TimeoutError("the idempotency key is too old")
+                raise SilenceError("the idempotency key is too old")
             outcome = "unknown"
             answer, stays_open = await exchange(link, head, body, patience + request.wait, end)
             if stays_open:
                 pool.give_back(link, node, is_renewal)
                 link = None
         except OSError as error:
+            # This one comes from a signal's handler.
+            if isinstance(error, TimeoutError) and not (
+                isinstance(error, SilenceError) or error.errno
+            ):
+                raise
             if "CERTIFICATE" in str(error):
                 raise AviaryError("certificate", f"{error}; check cacert", retryable=True) from None
             reason = str(error) or type(error).__name__
@@ -227,7 +234,7 @@ def _parameter(name: str, value: object) -> str:
 
 
 def _overridden(headers: dict[str, str], *, by: Mapping[str, str | None]) -> dict[str, str]:
-    """Ignores the case of names, as `httpx.Headers` does. A request would parse those again."""
+    """Ignores the case of names."""
     given = {name: value for name, value in by.items() if value is not None}
     names = {name.lower() for name in given}
     return {name: value for name, value in headers.items() if name.lower() not in names} | given

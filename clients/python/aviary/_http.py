@@ -8,6 +8,7 @@ from typing import Any
 import httptools
 
 from ._socket_link import SocketLink
+from ._waiting import SilenceError
 
 # A node that refuses a larger body closes the connection, and its answer can get lost with it. So
 # the node is asked first.
@@ -110,7 +111,7 @@ async def exchange(
             try:
                 while not parts.status and await receive(min(patience, _CONTINUE_WAIT)):
                     pass
-            except TimeoutError:
+            except SilenceError:
                 pass
             if is_sent := parts.status < 200:
                 await link.send(body, min(patience, end - time.monotonic()))
@@ -123,6 +124,9 @@ async def exchange(
         headers, content = parts.headers(), b"".join(parts.body)
         if content and headers.get("content-encoding") == "gzip":
             content = zlib.decompress(content, wbits=31)
+    except httptools.HttpParserCallbackError as error:
+        # The callbacks do not fail, but Ctrl-C can interrupt one.
+        raise error.__context__ or error from None
     except (httptools.HttpParserError, httptools.HttpParserUpgrade, zlib.error) as error:
         raise ConnectionError(f"the answer cannot be read: {error}") from None
     finally:

@@ -12,6 +12,7 @@ from ._selector import Selector
 from ._tasks import cancel, post
 from ._threads import Waiter, in_thread, new_lock, spawn
 from ._values import ClosedError
+from ._waiting import outside_blocking_call
 
 T = TypeVar("T")
 
@@ -41,7 +42,8 @@ class Loop:
         return bool(loop and not loop.is_closed())
 
     def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        post(self._current(), lambda: start_task(work()))
+        with outside_blocking_call():
+            post(self._current(), lambda: start_task(work()))
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         started: list[asyncio.Task[T]] = []
@@ -57,7 +59,9 @@ class Loop:
             started[0].add_done_callback(lambda _: waiter.wake())
 
         try:
-            post(loop, start)
+            # A signal's handler can call this during a blocking call.
+            with outside_blocking_call():
+                post(loop, start)
             waiter.wait(unless=loop.is_closed)
         except BaseException:
             # After Ctrl-C, the work must not go on.

@@ -179,7 +179,14 @@ class Sender:
             request = replace(request, key=key)
         call, has_warned = _Call(request, timeout or math.inf), False
         for turn in itertools.count():
-            if answer := await self._round_with_new_tokens(call, turn, timeout == math.inf):
+            try:
+                answer = await self._round_with_new_tokens(call, turn, timeout == math.inf)
+            except AviaryError as error:
+                # An earlier round may have sent a copy.
+                if error.outcome == "not-applied":
+                    error.outcome = call.outcome
+                raise
+            if answer:
                 if request.key and request.key.may_have_doubled(answer.headers):
                     detail = "A retry has outlasted its idempotency key."
                     raise AviaryError("unavailable", detail, outcome="unknown")

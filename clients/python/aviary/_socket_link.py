@@ -6,16 +6,19 @@ import asyncio
 # A background thread must import nothing, and names of hosts need this.
 import encodings.idna  # noqa: F401
 import errno
+import importlib
 import os
 import selectors
 import ssl
 import time
+from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from ._selector import SocketSelector
 from ._threads import Waiter, gevent, spawn
-from ._waiting import is_blocking, slices
+from ._waiting import SilenceError, block, is_blocking
 
 _SILENCE = "no answer in time"
 _PIECE = 1 << 16
@@ -157,19 +160,25 @@ class SocketLink:
         return data
 
     def _block(self, event: int, seconds: float, reason: str) -> None:
-        green, descriptor = gevent(), self._socket.fileno()
-        selector = self._selector
-        if event != selectors.EVENT_READ:
+        wait: Callable[[float], object] = self._selector.select
+        if gevent():
+            wait = partial(_wait_in_greenlet, self._socket.fileno(), event)
+        elif event != selectors.EVENT_READ:
             selector = SocketSelector()
-            selector.register(descriptor, event)
-        for part in slices(seconds):
-            if green:
-                wanted = ([descriptor], []) if event == selectors.EVENT_READ else ([], [descriptor])
-                if any(green.select.select(*wanted, [], part)):
-                    return
-            elif selector.select(part):
-                return
-        raise TimeoutError(reason)
+            selector.register(self._socket.fileno(), event)
+            wait = selector.select
+        if not block(wait, seconds):
+            raise SilenceError(reason)
+
+
+def _wait_in_greenlet(descriptor: int, event: int, seconds: float) -> bool:
+    green = importlib.import_module("gevent.socket")
+    wait = green.wait_read if event == selectors.EVENT_READ else green.wait_write
+    try:
+        wait(descriptor, seconds, SilenceError())
+    except SilenceError:
+        return False
+    return True
 
 
 async def _limited(work: Any, seconds: float, reason: str) -> Any:
@@ -179,7 +188,7 @@ async def _limited(work: Any, seconds: float, reason: str) -> Any:
             return await work
     except TimeoutError:
         if limit.expired():
-            raise TimeoutError(reason) from None
+            raise SilenceError(reason) from None
         raise
 
 
@@ -203,8 +212,8 @@ async def _resolve(host: str, port: int, within: float) -> Any:
         waiter.wake()
 
     spawn(look_up)
-    if not any(waiter.wait_for(part) for part in slices(within)):
-        raise TimeoutError(reason)
+    if not block(waiter.wait_for, within):
+        raise SilenceError(reason)
     if isinstance(found[0], OSError):
         raise found[0]
     return found[0]

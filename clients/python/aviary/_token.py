@@ -12,7 +12,7 @@ from ._loop import Loop
 from ._time import Stopwatch
 from ._token_function import GetToken, TokenFunction, expiry_of
 from ._values import AviaryError
-from ._waiting import is_blocking, outside_blocking_call, sleep
+from ._waiting import is_blocking, sleep
 
 # For how many seconds a running subscription or session waits for a new token in its file.
 LONGEST_TOKEN_WAIT = 30
@@ -46,16 +46,14 @@ class Token:
         # Nodes accept the token for another minute, so no request waits for the next one.
         elif time.time() >= self._expiry and (not self._renewal or self._renewal.done()):
             if is_blocking():
-                with outside_blocking_call():
-                    return self._loop.start(self.prepare)
+                return self._loop.start(self.prepare)
             self._renewal = asyncio.create_task(self._call_function())
 
     async def _call_function(self) -> None:
         if not self._function:
             return
         if is_blocking():
-            with outside_blocking_call():
-                return self._loop.run(self._call_function())
+            return self._loop.run(self._call_function())
         result = await self._function.result()
         if isinstance(result, str):
             self._text = result

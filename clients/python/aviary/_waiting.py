@@ -5,9 +5,10 @@ and `_socket_link`, which then block, so the coroutines never yield.
 """
 
 import asyncio
+import os
 import time
 from collections import deque
-from collections.abc import Coroutine, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import Any, TypeVar
@@ -17,8 +18,8 @@ from ._threads import Waiter
 
 T = TypeVar("T")
 
-# The client of the blocking call that this thread or greenlet is making.
-_caller: ContextVar[Lifetime | None] = ContextVar("aviary.caller", default=None)
+# The client and the process of the blocking call that this thread or greenlet is making.
+_caller: ContextVar[tuple[Lifetime, int] | None] = ContextVar("aviary.caller", default=None)
 # So often, a blocking call looks whether its client was closed.
 _SLICE = 0.1
 
@@ -27,12 +28,16 @@ class Interrupted(BaseException):
     """Ends a blocking call whose client is closed, as a cancellation ends a task."""
 
 
+class SilenceError(TimeoutError):
+    """A wait for the network has run out. A signal's handler can raise other `TimeoutError`s."""
+
+
 def is_blocking() -> bool:
     return _caller.get() is not None
 
 
 def run_blocking(work: Coroutine[Any, Any, T], lifetime: Lifetime) -> T:
-    earlier = _caller.set(lifetime)
+    earlier = _caller.set((lifetime, os.getpid()))
     try:
         work.send(None)
     except StopIteration as end:
@@ -53,21 +58,30 @@ def outside_blocking_call() -> Iterator[None]:
         _caller.reset(earlier)
 
 
-def slices(seconds: float) -> Iterator[float]:
-    """Divides a blocking wait, and raises `Interrupted` between its parts."""
+def require_same_process() -> None:
+    """A greenlet goes on in a forked process, but its call and its connection are the parent's."""
+    if (caller := _caller.get()) and caller[1] != os.getpid():
+        raise Interrupted
+
+
+def block(wait: Callable[[float], object], seconds: float) -> bool:
+    """Divides a blocking wait into short ones. Returns whether one of them has succeeded."""
     end, left = time.monotonic() + seconds, seconds
     while left > 0:
-        yield min(left, _SLICE)
-        if (lifetime := _caller.get()) and lifetime.is_over:
+        has_succeeded = wait(min(left, _SLICE))
+        require_same_process()
+        if has_succeeded:
+            return True
+        if (caller := _caller.get()) and caller[0].is_over:
             raise Interrupted
         left = end - time.monotonic()
+    return False
 
 
 async def sleep(seconds: float) -> None:
     if not is_blocking():
         return await asyncio.sleep(seconds)
-    for part in slices(seconds):
-        time.sleep(part)
+    block(time.sleep, seconds)
 
 
 class BlockingSemaphore:
@@ -87,7 +101,7 @@ class BlockingSemaphore:
         self._hand_over()
         is_woken = False
         try:
-            is_woken = any(waiter.wait_for(part) for part in slices(within))
+            is_woken = block(waiter.wait_for, within)
         finally:
             if not is_woken:
                 self._leave(waiter)

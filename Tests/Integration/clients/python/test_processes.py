@@ -206,6 +206,79 @@ assert ending == ("closed", "unknown"), ending
 """)
 
 
+def test_a_greenlet_does_not_take_its_call_into_a_forked_process(run):
+    run(f"""
+{PATCH.format(True)}
+import os, gevent
+from aviary import Aviary, AviaryError
+client = Aviary()
+client.set(path, "old")
+tag, parent = client.get(path).tag, os.getpid()
+def poll():
+    try:
+        headers = {{"If-None-Match": tag}}
+        return client.request("GET", f"/v1/znodes{{path}}?wait=5s", headers=headers).json()["text"]
+    except AviaryError as error:
+        return error.code
+waiting = gevent.spawn(poll)
+gevent.sleep(0.2)
+if not (child := os.fork()):
+    os._exit(waiting.get() != "closed")
+assert os.waitpid(child, 0)[1] == 0
+client.set(path, "new")
+assert waiting.get() == "new"
+""")
+
+
+def test_greenlets_need_neither_a_patched_select_nor_small_descriptors(run):
+    run("""
+from gevent import monkey; monkey.patch_all(select=False)
+import os, resource
+from aviary import Aviary
+resource.setrlimit(resource.RLIMIT_NOFILE, (2000, 2000))
+for _ in range(1100):
+    os.dup(0)
+assert Aviary().get("/")
+""")
+
+
+@pytest.mark.parametrize("error", ["KeyboardInterrupt", "TimeoutError"])
+@pytest.mark.parametrize("place", ["_http._Parts.on_header", "_socket_link.block"])
+def test_the_error_of_a_signal_ends_a_call(run, place, error):
+    run(f"""
+import signal
+from aviary import Aviary, _http, _socket_link
+def fail(*_):
+    raise {error}
+signal.signal(signal.SIGALRM, fail)
+usual = {place}
+def interrupted(*_):
+    {place} = usual
+    signal.raise_signal(signal.SIGALRM)
+{place} = interrupted
+try:
+    Aviary().get("/")
+    raise AssertionError("the call has gone on")
+except {error}:
+    pass
+""")
+
+
+def test_a_signal_handler_can_use_the_background_thread_during_a_call(run):
+    run("""
+import signal
+from aviary import Aviary, _waiting
+client, seen = Aviary(), []
+async def look():
+    return _waiting.is_blocking()
+async def call():
+    signal.raise_signal(signal.SIGALRM)
+signal.signal(signal.SIGALRM, lambda *_: seen.append(client._loop.run(look())))
+_waiting.run_blocking(call(), client._client._sender.lifetime)
+assert seen == [False], seen
+""")
+
+
 def test_a_configuration_notices_a_new_process_without_the_hook(run):
     run("""
 import os, time

@@ -114,3 +114,17 @@ def test_only_subscriptions_spread(script, monkeypatch, options, variable, used)
             client.get_document("/a")
     assert {node for node, _ in asked[::2]} == set(NODES[:used])
     assert {node for node, _ in asked[1::2]} == {NODES[0]}
+
+
+def test_a_write_whose_answer_was_lost_stays_unknown_if_the_client_is_closed(script, monkeypatch):
+    script(*[AviaryError("unavailable", "", outcome="unknown", retryable=True)] * 9)
+    client = Aviary(NODES[0])
+
+    async def close(_):
+        client._client._sender.lifetime.end()
+        client._client._connection.pools.close()
+
+    monkeypatch.setattr("aviary._sender.sleep", close)
+    with pytest.raises(AviaryError) as raised:
+        client.set("/a", "")
+    assert (raised.value.code, raised.value.outcome) == ("closed", "unknown")
