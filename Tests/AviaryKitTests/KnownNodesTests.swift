@@ -10,6 +10,7 @@ import Testing
             let status: Int?
             let members: String?
             let ensemble: String?
+            let hasMetMember: Bool?
         }
 
         let name: String
@@ -36,7 +37,7 @@ import Testing
         var warnings: [String] = []
         for step in each.steps {
             guard let from = step.from else {
-                known.noteFailedRound()
+                known.noteFailedRound(hasMetMember: step.hasMetMember ?? false)
                 continue
             }
             let headers = [("Aviary-Members", step.members), ("Aviary-Ensemble", step.ensemble)]

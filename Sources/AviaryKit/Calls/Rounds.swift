@@ -122,7 +122,9 @@ struct Rounds {
 
     /// If the nodes have refused only the name of the ensemble, they are asked again at once.
     private mutating func endRound(_ context: inout CallContext) -> Next {
-        if settings.onlyNode == nil { context.nodes.noteFailedRound() }
+        if settings.onlyNode == nil {
+            context.nodes.noteFailedRound(hasMetMember: failures.hasMetMember)
+        }
         guard context.nodes.ensemble != ensemble, failures.hasMetStranger, !isLate(context),
             !exchange(&hasChangedEnsemble, with: true)
         else { return pause(context) }

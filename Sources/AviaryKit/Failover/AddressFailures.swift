@@ -16,6 +16,13 @@ struct AddressFailures {
         latest.values.contains { $0.error.response?.isFromStranger == true }
     }
 
+    var hasMetMember: Bool {
+        latest.values.contains { failure in
+            guard let answer = failure.error.response else { return false }
+            return answer.isFromNode && !answer.isFromStranger
+        }
+    }
+
     mutating func add(_ failure: CallFailure, at node: Endpoint) {
         if !endpoints.contains(node) { endpoints.append(node) }
         // The last attempt is short, so its silence says less than an earlier answer.

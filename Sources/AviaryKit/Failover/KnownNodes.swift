@@ -94,8 +94,14 @@ package struct KnownNodes: Sendable {
     }
 
     /// Each node was asked, and none has served the request.
-    mutating func noteFailedRound() {
-        if ensemble == nil, let name = all.lazy.compactMap({ [strangers] in strangers[$0] }).first {
+    ///
+    /// - Parameter hasMetMember: Whether a node has answered that is no stranger.
+    mutating func noteFailedRound(hasMetMember: Bool) {
+        let names = all.compactMap { strangers[$0] }
+        // Members without a leader give way to a restored node too.
+        if let name = names.first(where: { $0.hasSuffix(";successor") }) { return follow(name) }
+        guard !hasMetMember else { return }
+        if ensemble == nil, let name = names.first {
             follow(name)
         } else {
             followMajority(of: configured)
@@ -110,7 +116,7 @@ package struct KnownNodes: Sendable {
     }
 
     private mutating func follow(_ name: String) {
-        ensemble = name
+        ensemble = String(name.prefix { $0 != ";" })
         strangers = strangers.filter { $0.value != name }
     }
 

@@ -75,7 +75,11 @@ final class EnsembleHeaders: Sendable {
     ) {
         if let stated = head.headers["Aviary-Ensemble"], problem?.code != .misdirected {
             if problem?.code == .otherEnsemble {
-                return response.headers.add("Aviary-Ensemble", node.served.lineage?.name ?? "none")
+                let lineage = node.served.lineage
+                let isSuccessor = lineage?.family.contains { $0.utf8.elementsEqual(stated) } == true
+                return response.headers.add(
+                    "Aviary-Ensemble", (lineage?.name ?? "none") + (isSuccessor ? ";successor" : "")
+                )
             }
             // Any other value is this ensemble's name, or the request would have been refused.
             if isSame(stated, as: "several") || isSame(stated, as: "none"),

@@ -95,10 +95,17 @@ export class KnownNodes {
     ]
   }
 
-  /** Each node was asked, and none has served the request. */
-  noteFailedRound() {
-    const [first] = this.namesAt(this.all)
-    if (first && !this.ensemble) this.follow(first)
+  /**
+   * Each node was asked, and none has served the request.
+   * @param {boolean} hasMetMember Whether a node has answered that is no stranger.
+   */
+  noteFailedRound(hasMetMember) {
+    const names = this.namesAt(this.all)
+    // Members without a leader give way to a restored node too.
+    const successor = names.find(each => each.endsWith(';successor'))
+    if (successor) return this.follow(successor)
+    if (hasMetMember) return
+    if (names.length && !this.ensemble) this.follow(names[0])
     else this.followMajority(this.configured)
   }
 
@@ -117,7 +124,7 @@ export class KnownNodes {
 
   /** @private @param {string} name */
   follow(name) {
-    this.ensemble = name
+    this.ensemble = name.split(';')[0]
     this.strangers = new Map([...this.strangers].filter(([, own]) => own !== name))
   }
 

@@ -35,6 +35,9 @@ import { expiryOf, longestTokenWait, readToken, sharedCalls, tokenChanges, token
  * @property {Map<string, AviaryError>} failures The last one of each address.
  */
 
+/** @param {AviaryError} error */
+const isOfMember = ({ code }) => !['unavailable', 'not-aviary', 'certificate', 'origin', 'other-ensemble'].includes(code)
+
 /** @param {Progress} progress */
 function outage({ failures, isDoubtful }) {
   const refusal = [...failures.values()].filter(error => error.status && error.code !== 'not-aviary').pop()
@@ -404,7 +407,7 @@ export class Sender {
         if (request.subscribes && error.code === 'busy') throw error
       }
     }
-    if (!request.nodes) this.known.noteFailedRound()
+    if (!request.nodes) this.known.noteFailedRound([...progress.failures.values()].some(isOfMember))
     return null
   }
 

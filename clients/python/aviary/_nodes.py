@@ -89,10 +89,15 @@ class KnownNodes:
                 warnings += self._believe(members)
         return warnings
 
-    def note_failed_round(self) -> None:
+    def note_failed_round(self, *, has_met_member: bool) -> None:
         """Each node was asked, and none has served the request."""
         names = self._names_at(self.all)
-        if names and self.ensemble is None:
+        # Members without a leader give way to a restored node too.
+        if successors := [each for each in names if each.endswith(";successor")]:
+            self._follow(successors[0])
+        elif has_met_member:
+            return
+        elif names and self.ensemble is None:
             self._follow(names[0])
         else:
             self._follow_majority(self.configured)
@@ -109,7 +114,7 @@ class KnownNodes:
                 self._follow(name)
 
     def _follow(self, name: str) -> None:
-        self.ensemble = name
+        self.ensemble = name.partition(";")[0]
         self._strangers = {node: own for node, own in self._strangers.items() if own != name}
 
     def _report_strangers(self, *, but: str) -> list[str]:

@@ -70,6 +70,11 @@ class _Call:
     def has_met_stranger(self) -> bool:
         return any(each.code == "other-ensemble" for each in self.failures.values())
 
+    @property
+    def has_met_member(self) -> bool:
+        others = ("unavailable", "not-aviary", "certificate", "other-ensemble")
+        return any(each.code not in others for each in self.failures.values())
+
     def error(self, code: str = "unavailable") -> AviaryError:
         summary = "No certificate is accepted" if code == "certificate" else "No node answers"
         if any(each.code in ("electing", "no-quorum") for each in self.failures.values()):
@@ -344,7 +349,7 @@ class Sender:
                     call.failures[node] = error
         else:
             if not self._has_only_one:
-                self.known.note_failed_round()
+                self.known.note_failed_round(has_met_member=call.has_met_member)
         return None
 
     async def _attempt(self, node: str, call: _Call, patience: float, limit: float) -> Response:

@@ -19,9 +19,9 @@ const inNode = { isVerified: true, maySendHeaders: true }
 for (const each of JSON.parse(readFileSync(new URL('../../client_contract/known_nodes.json', import.meta.url)))) {
   test(each.name, () => {
     const known = new KnownNodes(each.configured, { ...inNode, isVerified: each.isVerified ?? true })
-    const warnings = each.steps.flatMap(({ from, status = 200, members, ensemble }) => from
+    const warnings = each.steps.flatMap(({ from, status = 200, members, ensemble, hasMetMember = false }) => from
       ? known.note(from, status, new Map([['aviary-members', members], ['aviary-ensemble', ensemble]]))
-      : known.noteFailedRound() ?? [])
+      : known.noteFailedRound(hasMetMember) ?? [])
     assert.deepEqual(known.all, each.nodes)
     assert.deepEqual(Object.fromEntries(Object.entries(known.headers(each.configured[0])).filter(([, value]) => value)), each.sends)
     assert.equal(warnings.length, each.warnings)

@@ -16,7 +16,7 @@ def test_which_nodes_a_client_knows(case):
     warnings = []
     for step in case["steps"]:
         if step.get("failedRound"):
-            known.note_failed_round()
+            known.note_failed_round(has_met_member=step.get("hasMetMember", False))
         else:
             headers = {f"aviary-{name}": step.get(name) for name in ("members", "ensemble")}
             warnings += known.note(step["from"], step.get("status", 200), headers)
