@@ -31,13 +31,9 @@ extension Candidacy {
             variables["AVIARY_FENCE"] = lock.fence
             variables["AVIARY_LOCK_ZXID"] = lock.zxid
             let child = try supervisor.start(options.command, variables)
-            do throws(AviaryError) {
-                return try await supervise(child, lock)
-            } catch {
-                // After an outage, the next holder would wait for the whole timeout of this session.
-                supervisor.linger { await lock.session.finishClosing(within: .seconds(30)) }
-                throw error
-            }
+            // After an outage, the next holder would wait for the whole timeout of this session.
+            supervisor.linger { await lock.session.finishClosing(within: .seconds(30)) }
+            return try await supervise(child, lock)
         }
     }
 

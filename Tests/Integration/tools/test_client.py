@@ -373,7 +373,8 @@ class TestLocks:
         try:
             make_shell([other])("lock", "/l", "--", "true")
             assert not is_running(pid)
-            assert holder.wait(30) == LOST
+            # It first tries for 30 s to close its session.
+            assert holder.wait(45) == LOST
         finally:
             own.process.resume()
 
