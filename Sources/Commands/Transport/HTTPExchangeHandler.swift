@@ -88,6 +88,11 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             }
             head.headers.add(name: "Expect", value: "100-continue")
             context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
+            // Not every proxy answers that question.
+            let unanswered = context.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) {
+                if self.answer.status == 0 { self.sendBody(context) }
+            }
+            outcome.futureResult.whenSuccess { _ in unanswered.cancel() }
         case (_, let size, _)?:
             // The file is read only when the node accepts it. Until then, another node can be
             // asked.
