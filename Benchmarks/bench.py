@@ -34,6 +34,11 @@ class Bench:
         self.rows: list[Row] = []
         self.notes: list[str] = []
 
+    @property
+    def long_seconds(self) -> float:
+        """The length of a round in the rows that the README repeats."""
+        return max(10.0, float(self.options.seconds))
+
     def add(
         self,
         work: str,

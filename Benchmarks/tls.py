@@ -144,8 +144,8 @@ def section(bench: Bench) -> None:
     etcd = bench.start(SecureEtcd)
     systems = aviary, etcd, bench.start(SecureConsul)
     # The writes come first, because they create the values.
-    for work, length, detail in ("PUT", 2, "in a burst"), ("GET", 1, "linearizable"):
-        seconds = length * bench.options.seconds
+    seconds = bench.long_seconds
+    for work, detail in ("PUT", "in a burst"), ("GET", "linearizable"):
         runs = {system.name: partial(wrk, bench, system, work, seconds) for system in systems}
         runs[ETCD] = partial(grpc, bench, etcd, work, seconds)
         runs["shared"] = partial(grpc, bench, etcd, work, seconds, connections=3)

@@ -24,16 +24,15 @@ Plain = Aviary | ZooKeeper | Etcd
 
 
 def many_writers(bench: Bench, systems: Sequence[Plain]) -> None:
-    runs = {
-        each.name: partial(bench.measure, each, each.servers, each.write(), 16) for each in systems
-    }
+    measure = partial(bench.measure, seconds=bench.long_seconds)
+    runs = {each.name: partial(measure, each, each.servers, each.write(), 16) for each in systems}
     rates = column(bench.alternate(runs), "rate")
     targets = (ETCD, ">=", 2.5), (ZOOKEEPER, ">=", 1.3)
     bench.add("flushes of 4 ms: 16 writers", "/s", rates, *targets)
 
 
 def secure_writers(bench: Bench, aviary: SecureAviary, etcd: SecureEtcd) -> None:
-    seconds = bench.options.seconds
+    seconds = bench.long_seconds
     runs = {
         AVIARY: partial(tls.wrk, bench, aviary, "PUT", seconds),
         ETCD: partial(tls.grpc, bench, etcd, "PUT", seconds),
