@@ -43,6 +43,8 @@ final class EnsembleHeaders: Sendable {
     private let adminToken: Principal.Proof?
     /// Nil while this node is not synchronized.
     private let list: Mutex<MemberList?> = Mutex(nil)
+    /// That of the last list, which stays while there is none.
+    private let lastTag: Mutex<[UInt8]?> = Mutex(nil)
 
     init(_ node: any NodeInterface, adminToken: Principal.Proof?) {
         self.node = node
@@ -52,6 +54,10 @@ final class EnsembleHeaders: Sendable {
     func note(members: [ClusterMember]) {
         let new = node.status.isSynchronized ? MemberList(members, own: node.id) : nil
         list.withLock { $0 = new }
+        // Otherwise all the members that a client knows could be gone before its wait ends.
+        if let new, let old = lastTag.withLock({ exchange(&$0, with: new.tag) }), old != new.tag {
+            node.waits.membersChanged()
+        }
     }
 
     /// Whether a client that sends this value in `Aviary-Ensemble` means another ensemble.

@@ -141,8 +141,12 @@ final class LongPoll: Sendable {
     /// - Returns: The answer, if the attempt has found one.
     /// - Throws: `busy` if too many requests are waiting, and the errors of the attempt.
     private func begin(_ kind: String, _ interests: [Interest]) throws(Problem) -> Reply? {
+        // A client with a session learns the members when it renews that.
+        let followsMembers =
+            call.method == .get && call.session == nil && call.headers["Aviary-Members"] != nil
         let id = try node.beginWait(
-            call, kind: kind, interests: interests, for: call.wait, signal: handleTrigger)
+            call, kind: kind, interests: interests, for: call.wait, followsMembers: followsMembers,
+            signal: handleTrigger)
         state.withLock { ($0.wait, $0.interests) = (id, interests) }
         do throws(Problem) {
             try call.requireCurrentRights()

@@ -125,6 +125,7 @@ extension NodeInterface {
     /// - Throws: `busy` if too many requests are waiting.
     func beginWait(
         _ call: Call, kind: String, interests: [Interest], for duration: Duration?,
+        followsMembers: Bool = false,
         signal: @escaping @Sendable (PollTrigger) -> Void
     ) throws(Problem) -> WaitService.ID {
         var description = WaitService.Description(
@@ -132,6 +133,7 @@ extension NodeInterface {
             network: call.request.head.peerNetwork, session: call.session)
         description.name = call.credentials.principal?.knownName
         description.isAnonymous = call.credentials.isAnonymous && description.name == nil
+        description.followsMembers = followsMembers
         guard let id = waits.begin(description, for: duration, signal: signal) else {
             throw Problem(.busy, "This node, or your address, has too many waiting requests.")
         }

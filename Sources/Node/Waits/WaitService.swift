@@ -27,6 +27,8 @@ package final class WaitService: Sendable {
         package var name: String?
         /// Whether an anonymous client waits in a public subtree.
         package var isAnonymous: Bool = false
+        /// Whether the client learns the members from the answer, and then waits again.
+        package var followsMembers: Bool = false
 
         /// What the wait takes of the share of anonymous clients.
         fileprivate var anonymousWeight: Int {
@@ -232,6 +234,15 @@ package final class WaitService: Sendable {
         updateAndSignal { state in
             for (id, waiter) in state.waiters where kind == nil || waiter.description.kind == kind {
                 signal(id, signal: .anything, state: &state)
+            }
+        }
+    }
+
+    /// Ends the time of the waiters that follow the members.
+    package func membersChanged() {
+        updateAndSignal { state in
+            for (id, waiter) in state.waiters where waiter.description.followsMembers {
+                signal(id, signal: .deadline(quietThrough: nil), state: &state)
             }
         }
     }

@@ -4,6 +4,7 @@ import contextlib
 import socket
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import aviary
@@ -89,6 +90,21 @@ def test_programs_outlive_all_their_members(busy, launch, tmp_path):
     urls = busy.run("context", "run", "--", "printenv", "AVIARY_ENDPOINTS").split(",")
     assert sorted(urls[:3]) == sorted(f"https://127.0.0.1:{node.port}" for node in busy.members)
     assert busy.attempt("get", "/config/color").stderr == ""
+
+
+def test_a_waiting_client_hears_of_a_new_member_at_once(busy):
+    node = busy.members[0]
+    with node.client(busy.token) as http, ThreadPoolExecutor() as pool:
+        first = eventually(
+            lambda: http.get("/v1/whoami", Aviary_Members="0").headers["Aviary-Members"], "a list"
+        )
+        target, tag = "/v1/events?path=/quiet&wait=5m", first.split()[0]
+        with node.client(busy.token) as waiting, node.client() as admin:
+            poll = pool.submit(waiting.get, target, Aviary_Members=tag)
+            eventually(lambda: "/quiet" in admin.get("/v1/watchers").text, "it waits")
+            busy.replace(busy.members[2])
+            answer = poll.result().expect(200)
+    assert answer.json["events"] == [] and answer.headers["Aviary-Members"] != first
 
 
 def test_who_gets_the_list_of_members(busy):
