@@ -12,6 +12,8 @@ package struct KnownNodes: Sendable {
     let configured: [Endpoint]
     /// Whether the transport checks the certificates of the nodes.
     private let isVerified: Bool
+    /// Whether the list is saved for later clients, so that the configured nodes may go.
+    private let isSaved: Bool
     /// The header that was last believed.
     package private(set) var list: String?
     private(set) var tag: String = "0"
@@ -24,13 +26,18 @@ package struct KnownNodes: Sendable {
     private var reportedStrangers: Set<Endpoint> = []
 
     /// `list` is one that an earlier client has believed.
-    package init(_ nodes: [Endpoint], isVerified: Bool, list: String? = nil) {
+    package init(_ nodes: [Endpoint], isVerified: Bool, isSaved: Bool = false, list: String? = nil)
+    {
         configured = nodes.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
         self.isVerified = isVerified
+        self.isSaved = isSaved
         if let list { _ = believe(list) }
     }
 
     package var all: [Endpoint] { ranked(configured + learned) }
+
+    /// Those that have not left.
+    package var present: [Endpoint] { all.filter { rank(of: $0) != .departed } }
 
     var hasMetStranger: Bool { !reportedStrangers.isEmpty }
 
@@ -72,7 +79,7 @@ package struct KnownNodes: Sendable {
         let name = answer.header("Aviary-Ensemble")
         if answer.isFromStranger, let name {
             strangers[node] = name
-            followMajority(of: all.filter { rank(of: $0) != .departed })
+            followMajority(of: present)
             return []
         }
         if !strangers.isEmpty { strangers[node] = nil }
@@ -128,7 +135,7 @@ package struct KnownNodes: Sendable {
         defer { (list, tag, departed) = (new, String(new.prefix { $0 != " " }), gone) }
         learned = entries.filter(\.mark.isEmpty).compactMap(\.node)
             .filter { [configured] in !configured.contains(where: $0.isSame) }
-        return list == nil ? [] : gone.filter { !departed.contains($0) }
+        return list == nil || isSaved ? [] : gone.filter { !departed.contains($0) }
     }
 
     /// The node of an entry is nil unless it is a URL with `https`.

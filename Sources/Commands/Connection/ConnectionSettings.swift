@@ -83,7 +83,8 @@ extension ConnectionSettings {
     /// `isSaved` says that these are the nodes of a context, which remembers the members.
     func knownNodes(isSaved: Bool) throws(AviaryError) -> KnownNodes {
         KnownNodes(
-            try nodes(), isVerified: true, list: isSaved ? SavedMemberList(of: self)?.read() : nil)
+            try nodes(), isVerified: true, isSaved: isSaved,
+            list: isSaved ? SavedMemberList(of: self)?.read() : nil)
     }
 
     /// Warns if the user's certificate ends within `warningDays`, or has ended.

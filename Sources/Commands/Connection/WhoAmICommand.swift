@@ -53,11 +53,10 @@ extension EnsembleClient {
 
     /// Such as `prod at https://a:7181`.
     func ensembleText() async -> String {
-        let addresses = endpoints.map { "\($0)" }.joined(separator: ", ")
         // The addresses are enough for a client that may not read the name.
-        guard let cluster = try? await send(Request(.GET, "/v1/cluster"), within: .zero).json(),
-            cluster["id"]?.string != nil
-        else { return addresses }
+        let cluster = try? await send(Request(.GET, "/v1/cluster"), within: .zero).json()
+        let addresses = knownNodes.present.map { "\($0)" }.joined(separator: ", ")
+        guard let cluster, cluster["id"]?.string != nil else { return addresses }
         return "\(cluster[cell: "id"]) at \(addresses)"
     }
 }

@@ -75,7 +75,9 @@ def test_programs_outlive_all_their_members(busy, launch, tmp_path):
             answer = proxy.http.put(znode("/config/color"), str(number)).expect(200)
             assert not {"Aviary-Members", "Aviary-Ensemble"} & set(answer.headers)
             eventually(lambda n=number: count(runner, f"color-{n}"), "exec follows")
-            assert busy.run("get", "/config/color") == str(number)
+            read = busy.attempt("get", "/config/color")
+            assert (read.stdout.strip(), read.stderr) == (str(number), "")
+            assert f":{old.port}" not in busy.run("whoami")
 
     (tmp_path / "stop").touch()
     assert holder.wait(30) == 0
@@ -144,7 +146,9 @@ def test_a_leader_that_has_stepped_down_leads_soon_after_an_outage(busy, launch,
     seconds = time.monotonic() - returned
     print(f"all lead again after {seconds:.2f} s")
     (tmp_path / "stop").touch()
-    busy.run("rm", "-r", "/command", "-y")
+    busy.run("rm", "-r", "/command")
+    assert [each.wait(30) for each in leaders[:-1]] == [0] * len(DRIVERS)
+    leaders[-1].wait(30)
     assert seconds < 3
 
 
