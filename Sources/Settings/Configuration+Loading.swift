@@ -115,7 +115,7 @@ extension ConfigurationDraft {
             }) {
                 let problem = Self.unknownKeyMessage(below: prefix, \.environmentVariable)
                 problems.append(ConfigurationError(origin: origin, problem: problem))
-            } else if case let suggestion = Self.suggestion(for: variable, \.environmentVariable),
+            } else if case let suggestion = Self.suggestion(for: variable, spelling),
                 !suggestion.isEmpty
             {
                 problems.append(
@@ -283,12 +283,15 @@ extension ConfigurationDraft {
     /// Names a key that differs only by capital letters, by one wrong, missing or moved letter, or
     /// by the prefix that it has as a property of Java.
     private static func suggestion(
-        for name: String, _ spelling: (ConfigurationKey) -> String = \.name
+        for name: String, _ spelling: (String) -> String = { $0 }
     ) -> String {
         let typed = Array(name.lowercased().trimmingPrefix("zookeeper.").utf8)
-        let similar = ConfigurationKey.all.map(spelling).first { key in
+        let number = String(name.reversed().prefix { $0.isNumber }.reversed())
+        // Without its `server` lines, each member would run alone.
+        let keys = ConfigurationKey.all.map(\.name) + (number.isEmpty ? [] : ["server." + number])
+        let similar = keys.map(spelling).first { key in
             let letters = Array(key.lowercased().utf8)
-            guard abs(letters.count - typed.count) <= 1 else { return false }
+            guard key != name, abs(letters.count - typed.count) <= 1 else { return false }
             return letters.difference(from: typed).count <= 2
         }
         // Many guides have this key, but ZooKeeper ignores it too.

@@ -166,9 +166,16 @@ import Zab
         #expect(warnings[2] == "environment variable AVIARY_COLOR is not used by Aviary")
     }
 
+    @Test(arguments: ["Server.1", "server1", "servers.12", "sever.1", "server_1"])
+    func `a misspelt server line is an error`(key: String) {
+        let error = #expect(throws: (any Error).self) { try load("\(key)=a:2888:3888") }
+        #expect(error.map { "\($0)" }?.contains("did you mean server.1") == true)
+    }
+
     @Test func `a misspelt key or variable is an error`() {
         #expect(throws: (any Error).self) { try load("datadir=/x") }
         #expect(throws: (any Error).self) { try load(environment: ["AVIARY_DATADIR": "/x"]) }
+        #expect(throws: (any Error).self) { try load(environment: ["AVIARY_SERVER1": "a:1:2"]) }
     }
 
     @Test(arguments: ["ENDPOINTS", "TOKEN", "USER", "CACERT", "CERT", "KEY", "VALUES"])
