@@ -21,6 +21,11 @@ package enum LocalUser {
         return user
     }
 
+    package static func hasPeerClosed(_ socket: Int32) -> Bool {
+        var entry = pollfd(fd: socket, events: Int16(EPOLLRDHUP.rawValue), revents: 0)
+        return poll(&entry, 1, 0) == 1
+    }
+
     private static func findSocket(from: aviary_end, to: aviary_end) -> (
         user: UInt32, inode: UInt64
     )? {

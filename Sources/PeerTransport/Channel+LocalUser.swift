@@ -7,8 +7,11 @@ internal import NIOCore
 enum UserRefusal: Equatable, CustomStringConvertible {
     case otherUser(UInt32)
     case unknownUser
+    /// The other side has closed its socket, which then has no user. Members do so in elections.
+    case closed
 
     var description: String {
+        if self == .closed { return "the other side has closed it" }
         let cause =
             if case .otherUser(let user) = self {
                 "it belongs to the Unix user \(user)"
@@ -27,11 +30,13 @@ extension Channel {
             PeerAddress($0)?.host.isLoopbackHost != false
         }
         guard !isEncrypted, isLocal else { return nil }
-        // A channel that is closed has no descriptor, and so no user.
-        let user = try? pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) {
-            LocalUser.ofPeer($0)
+        // A channel that is closed has no descriptor.
+        let found = try? pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) {
+            (user: LocalUser.ofPeer($0), isClosed: LocalUser.hasPeerClosed($0))
         }
-        guard let user = user ?? nil else { return .unknownUser }
+        guard let user = found?.user else {
+            return found?.isClosed == false ? .unknownUser : .closed
+        }
         return LocalUser.isOwn(user) ? nil : .otherUser(user)
     }
 }

@@ -167,8 +167,8 @@ final class ElectionConnection: ChannelInboundHandler {
     private func checkUser(mayBeUnknown: Bool) throws(End) {
         if isUserAdmitted { return }
         guard let refusal = channel.userRefusal else { return isUserAdmitted = true }
-        if mayBeUnknown, refusal == .unknownUser { return }
-        transport?.warn(of: refusal, on: channel)
+        if mayBeUnknown, refusal == .unknownUser || refusal == .closed { return }
+        if refusal != .closed { transport?.warn(of: refusal, on: channel) }
         throw .failed(refusal.description)
     }
 
