@@ -52,13 +52,13 @@ func oneLine(_ value: [UInt8], keeping kept: String = "") -> String {
         return String(decoding: value, as: UTF8.self)
     }
     let text = String(validating: value, as: UTF8.self)
-    var line = String.UnicodeScalarView()
+    var line: [UInt8] = []
     for scalar in text.map({ Array($0.unicodeScalars) }) ?? value.map(Unicode.Scalar.init) {
         let isControl = scalar.value < 0x20 || 0x7F...0x9F ~= scalar.value
         guard isControl || scalar == "\\" || text == nil && !scalar.isASCII,
             !kept.unicodeScalars.contains(scalar)
         else {
-            line.append(scalar)
+            line.append(contentsOf: scalar.utf8)
             continue
         }
         let escape =
@@ -68,9 +68,9 @@ func oneLine(_ value: [UInt8], keeping kept: String = "") -> String {
             case "\t": "\\t"
             default: "\\x" + hexadecimal(UInt64(scalar.value), digits: 2)
             }
-        line.append(contentsOf: escape.unicodeScalars)
+        line.append(contentsOf: escape.utf8)
     }
-    return String(line)
+    return String(decoding: line, as: UTF8.self)
 }
 
 /// Prints rows in columns.

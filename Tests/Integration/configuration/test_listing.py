@@ -76,3 +76,9 @@ def test_a_watched_child_that_becomes_unreadable_loses_its_value(cli, http, root
     http.put(znode(f"{top}/other"), "x").expect(201)
     wanted = [("hidden", None, None), ("other", "x", None)]
     eventually(lambda: values_of(last_list(watcher)) == wanted, "the value is gone")
+
+
+def test_a_large_value_with_many_escapes_is_printed(cli, http, top):
+    """With quadratic work, this would take minutes."""
+    http.put(znode(f"{top}/value", parents=True), b"\xff\n" * 500_000).expect(201)
+    assert cli.run("ls", top, "--values").stdout == "value\t" + "\\xff\\n" * 500_000 + "\n"
