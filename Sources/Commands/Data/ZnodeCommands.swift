@@ -19,7 +19,8 @@ struct GetCommand: ClientCommand {
             """)
 
     @Argument(help: "The znode.") var path: PathArgument
-    @Flag(help: "Print exactly the value's bytes, without a newline.") var raw = false
+    @Flag(help: "Print exactly the value's bytes, without a newline. A terminal gets escapes.")
+    var raw = false
     @Flag(help: "Print versions, times and sizes instead of the value.") var stat = false
     @OptionGroup var document: DocumentOptions
     @OptionGroup var freshness: FreshnessOptions
