@@ -36,7 +36,8 @@ struct HealthCommand: AsyncParsableCommand {
         } catch {
             draft.finish()
             let lack =
-                configuration.reasonToStandBy ?? draft.configuration.lackOfAddress(file: file)
+                configuration.reasonToStandBy ?? draft.configuration.tracesWithoutData
+                ?? draft.configuration.lackOfAddress(file: file)
             if configuration.ensemble.declared.isEmpty {
                 fail(
                     SetUpError(

@@ -106,6 +106,6 @@ extension Configuration {
     /// Why `aviary serve` waits for an operator. The commands that set a node up ask only for
     /// `lackOfData`, because they write the lost settings themselves.
     package var reasonToStandBy: String? {
-        lackOfData ?? LostSettings(self).obstacle ?? backupsWithoutData
+        lackOfData ?? LostSettings(self).obstacle
     }
 }

@@ -159,6 +159,20 @@ package final class HistoryFiles {
         return nil
     }
 
+    /// Whether any change is recorded in the folder, which need not exist.
+    ///
+    /// - Throws: `.disk`.
+    package static func hasChanges(in folder: String, on disk: any Disk) throws(StorageError)
+        -> Bool
+    {
+        guard try disk.exists(folder) else { return false }
+        for name in try disk.names(in: folder) {
+            guard let segment = HistorySegment(fileName: name, in: folder) else { continue }
+            if try disk.size(of: segment.path) > HistorySegment.headerSize { return true }
+        }
+        return false
+    }
+
     /// Removes the files if they belong to another history, in which the same zxids mean other
     /// transactions. Then saves the new owner of the folder.
     private func claim(for owner: StorageIdentity) throws(StorageError) {

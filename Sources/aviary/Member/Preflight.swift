@@ -14,6 +14,8 @@ struct Preflight {
     private(set) var warnings: [String]
     /// Whether the node would begin without data.
     private(set) var isEmpty = false
+    /// See `Configuration.tracesWithoutData`. It is one of the problems too.
+    private(set) var traces: String?
 
     /// Reads the settings, with the environment of this process. Ends the program if the file cannot
     /// be read.
@@ -36,7 +38,8 @@ struct Preflight {
         }
         problems = draft.problems.map(\.description)
         warnings = draft.warnings
-        if problems.isEmpty, let lack = configuration.lackOfAddress(file: file) {
+        if problems.isEmpty { traces = configuration.tracesWithoutData }
+        if problems.isEmpty, let lack = traces ?? configuration.lackOfAddress(file: file) {
             problems = [lack]
         }
         problems += SecurityFiles.problems(of: configuration)

@@ -53,7 +53,8 @@ struct Serve: AsyncParsableCommand {
         let declaration: DeclaredSettings?
         do { declaration = try DeclaredSettings(draft) } catch { fail(error) }
         let preflight = Preflight(draft, file: file)
-        let lack = declaration == nil ? preflight.configuration.reasonToStandBy : nil
+        let lack =
+            declaration == nil ? preflight.configuration.reasonToStandBy ?? preflight.traces : nil
         if lack == nil, declaration == nil { preflight.report() }
         let configuration = declaration?.configuration ?? preflight.configuration
         OutputLogHandler.configure(configuration.output)

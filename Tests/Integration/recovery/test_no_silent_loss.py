@@ -111,13 +111,27 @@ def test_the_only_voter_waits_beside_its_backups(make_ensemble, tmp_path):
     node.start().wait_ready().http.get(znode("/kept")).expect(404)
 
 
+def test_the_only_voter_waits_beside_its_history(make_ensemble):
+    ensemble = make_ensemble(["aviary"])
+    node = ensemble[1]
+    write(ensemble, "/kept")
+    node.stop()
+    (node.data / "version-2").rename(node.data / "moved")
+    node.start()
+    eventually(lambda: "has their history" in node.process.output(), "it waits")
+    node.stop()
+    (node.data / "moved").rename(node.data / "version-2")
+    assert node.start().wait_ready().http.get("/v1/history?path=/kept").json["changes"]
+
+
 def test_the_only_voter_waits_for_its_observers(make_ensemble):
     ensemble = make_ensemble(["aviary"] * 2, observers=[2])
     voter, observer = ensemble
     write(ensemble, "/kept")
     ensemble.wait_equal()
     voter.stop()
-    shutil.rmtree(voter.data / "version-2")
+    for folder in ("version-2", "aviary-history"):
+        shutil.rmtree(voter.data / folder)
     voter.start()
     nobody_leads(ensemble, 1, seconds=2)
     observer.http.get(znode("/kept", consistency="local")).expect(200)
