@@ -87,8 +87,8 @@ class _Exchange(socketserver.StreamRequestHandler):
             step = self.judge_wait(line.decode() + headers.get("Prefer", ""))
         if step in HAND_OVERS:
             step = self.judge_hand_over(step, *line.decode().split()[:2])
-        # The real node has no tokens.
-        del headers["Authorization"]
+        # The real node has no tokens, and is alone, although it stands for one of several members.
+        del headers["Authorization"], headers["Aviary-Ensemble"]
         if b"/keepalive" in line:
             self.server.renewals += 1
             delay = {"slow": 3, "deaf": None}.get(step, 0)

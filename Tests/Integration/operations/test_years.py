@@ -151,12 +151,11 @@ def test_init_survives_a_fast_clock_and_refuses_an_unset_one(nodes, tmp_path, fa
     assert "Check the clocks" in refused(ended)
 
 
-def test_status_mends_a_login_that_lacks_a_member(recommended, nodes):
+def test_a_login_learns_a_new_member_in_silence(recommended, nodes):
     assert recommended.attempt("status").stderr == ""
     assert recommended.attempt("history").stderr == ""
     nodes[3].join(nodes[0])
-    hint = eventually(lambda: recommended.attempt("status").stderr, "the member is missed")
-    recommended.run(*commands_in(hint)[0].split()[1:])
+    eventually(lambda: f":{nodes[3].port}" in recommended.run("whoami"), "the member is known")
     assert recommended.attempt("status").stderr == ""
     assert "alice" in recommended.run("whoami")
 

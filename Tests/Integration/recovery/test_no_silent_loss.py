@@ -121,7 +121,7 @@ def test_the_only_voter_waits_beside_its_history(make_ensemble):
     eventually(lambda: "has their history" in node.process.output(), "it waits")
     node.stop()
     (node.data / "moved").rename(node.data / "version-2")
-    assert node.start().wait_ready().http.get("/v1/history?path=/kept").json["changes"]
+    assert node.start().wait_ready().http.get("/v1/history?path=/kept").json["transactions"]
 
 
 def test_the_only_voter_waits_for_its_observers(make_ensemble):

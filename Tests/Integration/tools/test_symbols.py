@@ -6,8 +6,9 @@ import subprocess
 from harness.aviary import ROOT
 
 # Inlining gives several targets a copy of a function of Swift's own libraries, or of a generic
-# function that is specialized for the same types. Such copies are equivalent.
-EXPECTED = re.compile(r"\$s([Ss]|15Synchronization|\w+_T[gG]q?5)")
+# function that is specialized for the same types, or of a thunk between the same two types of
+# closures. Such copies are equivalent.
+EXPECTED = re.compile(r"\$s([Ss]|15Synchronization|\w+_T[gG]q?5|\w+_TR$)")
 
 
 def test_only_copies_of_inlined_code_are_defined_twice(tmp_path):
