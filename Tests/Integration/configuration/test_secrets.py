@@ -66,6 +66,8 @@ def test_a_member_that_was_down_forgets_too(make_ensemble, tmp_path, shell):
 
 def test_a_member_that_was_never_seen_prevents_it(make_ensemble, shell, tmp_path):
     ensemble = make_ensemble(["aviary"] * 2, settings_in(tmp_path), observers=[2], start=False)
+    ensemble[1].data.mkdir(exist_ok=True)
+    (ensemble[1].data / "initialize").touch()
     ensemble.start(1).wait_ready()
     refused = shell.use([ensemble[1]], "root").run("forget", "/pw", "-y", status=65)
     assert "would not obey: 2" in refused.stderr

@@ -461,6 +461,8 @@ class TestRestarts:
         eventually(lambda: observer.http.get("/v1/recovery").json["report"], "it is held")
         tag = observer.http.get("/v1/recovery/report").expect(200).etag
         observer.http.put("/v1/recovery/flag", b"", If_Match=tag).expect(202)
+        eventually(lambda: "refuses this server" in observer.process.output(), "it is no member")
+        three[1].http.post(MEMBERS, _body(observer.seat)).expect(201)
         observer.wait_ready()
 
     def test_a_replaced_machine_does_not_keep_a_follower_from_its_leader(self, three, tmp_path):
@@ -517,7 +519,11 @@ class TestRestarts:
         _restore(three, three[1].data, tmp_path / "restored")
         for number in 4, 5:
             shutil.rmtree(three[number].data / "version-2")
-            saved = three[number].start().wait_ready().data / "aviary.members"
+            three[number].start()
+            output = three[number].process.output
+            eventually(lambda o=output: "refuses this server" in o(), "it is no member")
+            three[1].http.post(MEMBERS, _body(three[number].seat)).expect(201)
+            saved = three[number].wait_ready().data / "aviary.members"
             eventually(lambda file=saved: "server.2=" in file.read_text(), "it saves the members")
             three[number].stop()
 

@@ -89,7 +89,7 @@ def test_a_stop_and_a_kill_keep_the_history(make_ensemble):
 @pytest.mark.parametrize("more", [0, 30])
 def test_writes_that_a_quorum_has_lost_are_in_no_history(make_ensemble, more):
     """Two members get older folders back: what only the third still has is discarded."""
-    ensemble = make_ensemble()
+    ensemble = make_ensemble(settings={"recovery.maxLostTransactions": 100})
     one, two, alone = ensemble
     write(one, [f"before {number}" for number in range(20)])
     ensemble.kill()

@@ -385,7 +385,7 @@ def test_a_member_that_dies_among_the_acls_leaves_a_state_that_can_be_rolled_bac
 
 
 def test_bad_requests_and_strangers(make_ensemble):
-    ensemble = make_ensemble(settings={"http.token": "open-sesame"})
+    ensemble = make_ensemble(settings={"http.token": "open-sesame", "http.anonymous": "write"})
     with ensemble[1].client(headers={"Authorization": "Bearer open-sesame"}) as client:
         moment = client.put(znode("/app"), b"").expect(201).zxid
         rollback(client, moment).problem(428, "precondition-required")

@@ -76,7 +76,9 @@ class RecommendedEnsemble:
         """Like `diverge`, but the others take writes too, and `survivor` wins the next election."""
         others = [node for node in self.members if node is not survivor]
         self._copy_data(others)
-        self._restart_past(survivor.cluster()["epoch"] + 3, self.members)
+        # After a restart of the others, the survivor would recognize their earlier disks.
+        for node in 2 * self.members:
+            self.run("members", "lead", node.number)
         self._pay(survivor, its_paths)
         survivor.process.terminate()
         self._reset_to_copy(others)

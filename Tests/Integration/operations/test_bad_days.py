@@ -45,7 +45,7 @@ def test_replaced_members_stay_out_and_name_their_newer_writes(three, tmp_path):
     assert "own data" in c.run("restore", "--dry-run")
 
     b.process.terminate()
-    joined = b.attempt("join", a.start().invitation(), *b.place)
+    joined = b.attempt("join", a.start().invitation(), *b.place, "--yes")
     assert joined.returncode == 0 and "has newer writes" in joined.stderr, joined.stderr
     b.start().wait_for_voters(1, 2)
 

@@ -7,6 +7,7 @@ import pytest
 from harness.waiting import eventually
 
 from .administrator import commands_in
+from .managed import refused
 from .recommended import RecommendedEnsemble, start
 from .test_backup_room import backups
 
@@ -45,7 +46,11 @@ def test_a_restore_and_a_join_over_newer_writes(nodes, tmp_path, has_log_disk):
     a.run("restore", tmp_path / "backup", "--yes")
     follow_notice(a.start(), "/late")
     a.run("rm", "/late")
-    b.join(a).wait_for_voters(1, 2)
+    invitation = a.invitation()
+    assert "add --yes" in refused(b.attempt("join", invitation, *b.place))
+    assert not (b.data / "set-aside").exists()
+    b.run("join", invitation, *b.place, "--yes")
+    b.start().wait_for_voters(1, 2)
     follow_notice(b, "/late")
 
 
@@ -54,7 +59,7 @@ def test_a_small_divergence_with_a_log_disk(nodes, tmp_path):
 
     def prepare(node):
         if node is survivor:
-            node.configure({"dataLogDir": node.folder / "log"})
+            node.configure({"dataLogDir": node.folder / "log", "recovery.maxLostTransactions": 100})
 
     ensemble = RecommendedEnsemble(nodes[:3], tmp_path / "alice").found(prepare)
     ensemble.diverge(survivor, ["/first", "/second", "/late"])

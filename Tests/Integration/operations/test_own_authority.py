@@ -28,6 +28,8 @@ def test_a_ca_of_openssl(nodes, tmp_path, key):
     a, b, *_ = nodes
     ca, port = openssl_ca(tmp_path / "ca", key), free_port()
     a.run("init", *a.place, "--ca", ca, "--secure-client-port", port)
+    succeeded(aviary.run("certificates", ca, "--clients", "billing", "--rights", "read"))
+    a.configure({"http.tokens": ca / "tokens"})
     joined = b.attempt("join", a.start().invitation(), *b.place)
     assert f"secureClientPort={port}" in joined.stderr
     assert "CA certificate that ends within" in b.start().attempt("status").stdout
@@ -35,7 +37,7 @@ def test_a_ca_of_openssl(nodes, tmp_path, key):
     other = a.attempt("init", *a.place, "--ca", openssl_ca(tmp_path / "other"))
     assert other.returncode == 0 and "--ca is not used" in other.stderr
 
-    succeeded(aviary.run("certificates", ca, "--clients", "billing"))
+    a.run("access", "enable", "--yes")
     own = str(ca / "billing.pem")
     client = KazooClient(
         f"127.0.0.1:{port}", use_ssl=True, ca=str(ca / "ca.pem"), certfile=own, keyfile=own
@@ -80,6 +82,8 @@ def test_moving_over_and_a_stolen_ca(nodes, tmp_path):
         dataDir=data
         myid=1
         server.1={a.place[1]};{port}
+        clientPortAddress=127.0.0.1
+        clients.insecure=true
         http.port={a.port}
         http.tokens={old}/tokens
         http.tls.certificate={old}/localhost.pem

@@ -25,6 +25,7 @@ def ask(member, token, target="/v1/znodes/", method="GET"):
 def ensemble(make_ensemble, tmp_path):
     write_tokens(tmp_path / "tokens", old="write")
     settings = {"http.tokens": tmp_path / "tokens", "http.anonymous": "read"}
+    settings |= {"clients.insecure": "true", "clientPortAddress": "127.0.0.1"}
     made = make_ensemble(settings=settings, client_ports=True)
     eventually(lambda: access(made[1], "enable", "--dry-run").returncode == 0, "all are known")
     return made

@@ -82,6 +82,7 @@ def a_disk_is_emptied(ensemble, alice):
 
 def a_few_writes_are_lost(ensemble, alice):
     node = ensemble.members[2]
+    node.configure({"recovery.maxLostTransactions": 100})
     ensemble.diverge(node, FEW_ORDERS)
     bring_back, end_notice = commands_for_lost_writes(alice)
     place = end_notice.split()[-1]

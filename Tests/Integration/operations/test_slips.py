@@ -34,7 +34,11 @@ def test_the_backup_of_an_empty_successor_is_not_restored(make_ensemble, tmp_pat
     folder = tmp_path / "backups"
     folder.mkdir()
     for _ in range(2):
-        (node,) = make_ensemble(["aviary"], {"backup.directory": folder, "backup.interval": "1s"})
+        settings = {"backup.directory": folder, "backup.interval": "1s"}
+        (node,) = make_ensemble(["aviary"], settings, start=False)
+        node.data.mkdir(exist_ok=True)
+        (node.data / "initialize").touch()
+        node.start().wait_ready()
         # A manifest is there before its snapshot, so only the log tells that a backup is complete.
         eventually(
             lambda n=node: (

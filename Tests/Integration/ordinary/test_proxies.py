@@ -40,7 +40,7 @@ def with_nginx(ensemble, folder):
 
 @pytest.fixture(scope="module")
 def ensemble(make_shared_ensemble):
-    return make_shared_ensemble()
+    return make_shared_ensemble(settings={"http.anonymous": "write"})
 
 
 @pytest.mark.parametrize("balancer", [with_haproxy, with_nginx])

@@ -198,7 +198,13 @@ def test_an_old_copy_and_an_empty_disk_make_no_quorum(make_ensemble):
     ensemble.start(1, 2)
     # An empty disk does not vote as long as it has not heard that all are empty.
     nobody_leads(ensemble, 1, 2)
+    # The third cannot know whether the other two have acknowledged a write without it.
     ensemble.start(3)
+    eventually(lambda: "server 1 has an earlier disk" in ensemble[3].process.output(), "it says so")
+    nobody_leads(ensemble, 1, 2, 3)
+    ensemble[2].stop()
+    (ensemble[2].data / "initialize").touch()
+    ensemble.start(2)
     check(ensemble, "/before", "/acknowledged")
 
 
@@ -329,7 +335,7 @@ def test_a_member_that_gets_restored_data_again_makes_no_quorum_with_one_that_wa
     check(ensemble, "/before", "/acknowledged")
 
 
-def test_a_node_ends_before_it_writes_into_a_folder_that_has_replaced_its_own(make_ensemble):
+def test_a_node_keeps_its_writes_if_an_older_folder_replaces_its_own(make_ensemble):
     """As if its disk were unmounted lazily, and an older copy appeared below it."""
     node = make_ensemble(["aviary"], settings={"snapCount": 40}).wait_sessions()[1]
     node.http.put(znode("/first")).expect(201)
@@ -337,10 +343,14 @@ def test_a_node_ends_before_it_writes_into_a_folder_that_has_replaced_its_own(ma
     shutil.copytree(folder, node.data / "copy")
     folder.rename(node.data / "own")
     (node.data / "copy").rename(folder)
-    files = sorted(folder.glob("log.*"))
+    acknowledged = []
     with contextlib.suppress(OSError, http.client.HTTPException):
         for number in range(200):
-            node.http.put(znode(f"/{number}"))
-    assert node.process.wait(30) != 0
+            if node.http.put(znode(f"/{number}")).status == 201:
+                acknowledged.append(str(number))
+    eventually(lambda: "has written its state again" in node.process.output(), "it notices")
     assert "emptied or replaced" in node.process.output()
-    assert sorted(folder.glob("log.*")) == files
+    node.kill()
+    children = node.start().wait_ready().http.get("/v1/children/").expect(200).json["children"]
+    assert {"first", *acknowledged} <= set(children)
+    assert list(node.data.glob("set-aside/*/version-2/log.*"))

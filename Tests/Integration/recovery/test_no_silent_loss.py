@@ -71,7 +71,8 @@ def test_the_real_data_that_come_late_are_not_replaced(make_ensemble, tmp_path, 
     if not has_identity:
         (tmp_path / "real/aviary.identity").unlink()
     (node.data / "initialize").touch()
-    node.start().wait_ready()
+    ensemble.start().wait_ready().wait_sessions()
+    write(ensemble, "/unreal")
     node.process.pause()
     folder.rename(tmp_path / "empty")
     (tmp_path / "real").rename(folder)
@@ -100,7 +101,7 @@ def test_the_only_voter_waits_beside_its_backups(make_ensemble, tmp_path):
     ensemble = make_ensemble(["aviary"], settings)
     node = ensemble[1]
     write(ensemble, "/kept")
-    eventually(lambda: len(list(tmp_path.glob("backups/*snapshot*"))) > 1, "there is a backup")
+    eventually(lambda: "backed up the state" in node.process.output(), "there is a backup")
     node.stop()
     shutil.rmtree(node.data / "version-2")
     node.start()

@@ -263,7 +263,7 @@ class TestBehindNginx:
         assert role(node.http) == "admin"
         location = f"location / {{ proxy_pass http://127.0.0.1:{node.seat.http}; }}"
         with nginx(tmp_path / "nginx", location) as proxy, proxy.client() as client:
-            assert role(client) == "write"
+            assert role(client) == "none"
             client.post(SNAPSHOTS).problem(401, "unauthenticated")
             client.post(SNAPSHOTS, **bearer(admin_token(node))).expect(201)
 

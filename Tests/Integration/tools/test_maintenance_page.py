@@ -11,7 +11,7 @@ from harness.waiting import eventually
 
 @pytest.mark.parametrize("page", ["200 'back soon'", "302 /login"])
 def test_a_page_confirms_nothing(make_ensemble, tmp_path, page):
-    (node,) = make_ensemble(["aviary"])
+    (node,) = make_ensemble(["aviary"], {"http.anonymous": "write"})
     location = f"""location / {{
         if (-f {tmp_path}/closed) {{ return {page}; }}
         proxy_pass http://127.0.0.1:{node.seat.http};
