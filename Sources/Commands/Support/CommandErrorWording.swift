@@ -19,10 +19,11 @@ struct CommandErrorWording: ErrorWording {
         case ("history-gone", _):
             problem.text.replacing("the zxid in oldest", with: problem.oldest ?? "a later zxid")
         case ("unauthenticated", _) where problem.check == nil:
-            """
-            \(problem.text) Use `aviary login`, --cert, --token TOKEN or --token @FILE. The administrator's token is in \
-            the file admin-token, in the node's data directory. For an ACL with passwords, use --user.
-            """
+            problem.text + " Use `aviary login`, --cert, --token TOKEN or --token @FILE."
+                + (problem.text.contains("admin-token")
+                    ? ""
+                    : " The administrator's token is in the file admin-token, in the node's data directory.")
+                + " For an ACL with passwords, use --user."
         default: problem.text
         }
     }
