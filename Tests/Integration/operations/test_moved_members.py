@@ -188,7 +188,7 @@ def test_a_port_that_cannot_be_opened_is_told_in_plain_words(tmp_path):
     command = [aviary.binary(), "serve", "--config", tmp_path / "aviary.cfg"]
     node = Process("node", command, tmp_path / "log", env=aviary.environment()).start()
     try:
-        eventually(lambda: "cannot assign requested address" in node.output(), "it says why", 60)
+        assert node.wait(60) == 1 and "cannot assign requested address" in node.output()
     finally:
         node.kill()
     assert "descriptor:" not in node.output()
