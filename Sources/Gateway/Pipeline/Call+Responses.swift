@@ -6,8 +6,8 @@ import Node
 
 extension Call {
     /// The header fields that every answer to this request carries.
-    func responseHeaders(zxid: Zxid) -> HTTPResponseHeaders {
-        context.headers(requestID, zxid: zxid, isHeld: wait != nil)
+    func responseHeaders(zxid: Zxid, hasStat: Bool = false) -> HTTPResponseHeaders {
+        context.headers(requestID, zxid: zxid, isHeld: wait != nil, hasStat: hasStat)
     }
 
     func response(

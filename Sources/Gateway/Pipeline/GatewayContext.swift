@@ -75,14 +75,15 @@ final class GatewayContext: Sendable {
     ///   - zxid: The last transaction of the state that was read, or the transaction of a write.
     ///   - isHeld: Whether the request can wait for a change. If so, caches must not store the
     ///     answer.
+    ///   - hasStat: Whether to leave room for the fields of a stat.
     /// - Returns: The header fields, to which the resource adds its own.
     func headers(
-        _ request: RequestID, zxid: Zxid, isHeld: Bool
+        _ request: RequestID, zxid: Zxid, isHeld: Bool, hasStat: Bool = false
     ) -> HTTPResponseHeaders {
         var headers = HTTPResponseHeaders()
         var role = node.roleSummary.role.rawValue
         let retention = keyRetentionMs.load(ordering: .relaxed)
-        headers.block = [UInt8](reserving: 480) { fields in
+        headers.block = [UInt8](reserving: hasStat ? 1_200 : 480) { fields in
             fields.field("Aviary-Zxid") { $0.put(hexadecimal: UInt64(bitPattern: zxid.rawValue)) }
             fields.field("Aviary-Node") { $0.put(bytes: nodeName) }
             fields.field("Aviary-Role") { value in role.withUTF8 { value.put(.init($0)) } }

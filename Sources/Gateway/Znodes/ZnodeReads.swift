@@ -166,9 +166,10 @@ final class ZnodeReads: Sendable {
         {
             return known
         }
-        var headers = call.responseHeaders(zxid: zxid)
+        let hasStat = form == .raw || call.method == .head
+        var headers = call.responseHeaders(zxid: zxid, hasStat: hasStat)
         headers.add(tag)
-        if form == .raw || call.method == .head { state.write(to: &headers) }
+        if hasStat { state.write(to: &headers) }
         if form == .raw {
             headers.add("Content-Type", call.query.rawType ?? "application/octet-stream")
             headers.add("X-Content-Type-Options", "nosniff")
