@@ -63,6 +63,8 @@ def test_the_configuration_of_a_removed_release_is_kept(machine, packaging_of):
     configuration = make_member(machine)
     machine.run("apt-get remove -y -qq aviary")
     install(machine, "today")
+    # An earlier package has left no note that its node ran.
+    machine.run("systemctl start aviary")
     check_member(machine, configuration)
     check_purge(machine)
 
@@ -92,6 +94,8 @@ def test_a_member_does_not_open_its_data_with_the_template(machine):
     configuration = make_member(machine)
     machine.path(CONFIGURATION).unlink()
     install(machine, "today")
+    assert machine.run("systemctl is-active aviary") == "active"
+    machine.run("systemctl restart aviary")
     refusal = "lacks the lines of its set-up"
     eventually(lambda: refusal in machine.run("journalctl -u aviary"), "it refuses")
     assert machine.run("ss -Hltn") == ""
