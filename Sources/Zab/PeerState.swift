@@ -90,7 +90,7 @@ package struct PeerState: Sendable {
     /// Until this time, this server asks the other voters to prefer other candidates. It asks if it
     /// has failed as a leader, see `leadershipEnded`. It also asks if its disk or memory is nearly
     /// full, or if its disk is much too slow.
-    package internal(set) var pausesUntil: Milliseconds = .min
+    var pausesUntil: Milliseconds = .min
     /// See `Input.unfitVoters`.
     package internal(set) var unfitVoters: Set<PeerID> = []
     /// See `Input.diskMarks`.
@@ -211,6 +211,10 @@ package struct PeerState: Sendable {
         if !isExcusedOnce || isRepeated { pausesUntil = now + pause }
         lastLeadershipEnd = now
     }
+
+    /// Another server leads, so the long pause has done its job. If it went on, healthy voters that
+    /// once failed would rank no higher than the next leader that fails.
+    mutating func shortenPause() { pausesUntil = min(pausesUntil, now + timing.leadershipPause) }
 
     /// Call this before a leader gives up because of its own fault. The next `leadershipEnded` then
     /// counts as a repeated failure, so the others prefer another candidate.

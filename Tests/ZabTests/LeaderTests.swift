@@ -118,6 +118,19 @@ import Testing
         #expect(leader.peer.state.candidateStatus?.canLead == true)
     }
 
+    @Test(arguments: [false, true])
+    func `a failed leader is a candidate again after it has followed another one`(follows: Bool) {
+        var server = PeerHarness(id: 1)
+        server.winElection()
+        server.step(.resign(reason: "no quorum follows"))
+        server.drain()
+        if follows { server.follow(epoch: 1) }
+        #expect(server.peer.state.candidateStatus?.canLead == false)
+        server.standStill(for: 10_000)
+        server.step(.tick)
+        #expect(server.peer.state.candidateStatus?.canLead == follows)
+    }
+
     /// A connection keeps a limited number of bytes, and uncommitted transactions may be more.
     @Test func `a follower gets missing transactions in batches`() {
         var leader = PeerHarness(

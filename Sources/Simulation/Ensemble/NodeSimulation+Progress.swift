@@ -328,9 +328,7 @@ extension NodeSimulation {
         }
         if random.oneIn(4) {
             try SlowEnsembleTrial(in: self, ledBy: leader).checkToleranceOfSlowness()
-        } else if nodes.allSatisfy({
-            $0 === leader || $0.replica?.peer.state.pausesUntil ?? 0 < now
-        }), random.oneIn(2) {
+        } else if random.oneIn(2) {
             try LossyLeaderTrial(in: self, ledBy: leader).checkWrites()
         } else {
             lastingFaults = LastingFaultsTrial(in: self)

@@ -5,6 +5,7 @@ extension Learner {
     mutating func beginBroadcast(_ epoch: Epoch, _ state: inout PeerState) {
         assert(phase == .synchronization(epoch, .acknowledged), "UPTODATE follows NEWLEADER")
         phase = .broadcast(epoch)
+        state.shortenPause()
         didHearLeader(&state)
         let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))
         let delivered = state.history.lastCommitted
