@@ -55,7 +55,7 @@ def test_a_write_goes_to_the_leader_and_its_nearest_voter(managed, leader):
         write = median_seconds(lambda http=http: http.put(znode("/a")).expect(200, 201))
         read, local_read = (
             median_seconds(lambda http=http, target=target: http.get(target).expect(200))
-            for target in (znode("/a", consistency="linearizable"), znode("/a"))
+            for target in (znode("/a"), znode("/a", consistency="local"))
         )
         print(f"at {member.id}: write {write:.3f} s, read {read:.3f} s, local {local_read:.4f} s")
         expected = round_trip(member.id, leader) + to_quorum
