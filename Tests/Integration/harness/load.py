@@ -88,7 +88,9 @@ class Load:
             assert not lost, f"acknowledged and lost in {promises.folder}: {sorted(lost)[:10]}"
             assert names <= asked, f"never asked for: {sorted(names - asked)[:10]}"
             for number in _sample(promises.acknowledged):
-                answer = client.get(znode(promises.path(number), raw=True)).expect(200)
+                # The member has listed it already, so the leader need not be asked.
+                target = znode(promises.path(number), raw=True, consistency="local")
+                answer = client.get(target).expect(200)
                 assert answer.body == _value(promises.folder, number)
                 assert answer.headers["Aviary-Stat-Czxid"] == promises.acknowledged[number]
 
