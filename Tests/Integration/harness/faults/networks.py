@@ -45,7 +45,8 @@ class Network:
         """A place on the network; everything that listens there is reached by its address."""
         if not self._made:
             self._make("switch")
-            self._switch("link", "add", "bridge", "type", "bridge")
+            # Otherwise it takes the lowest address of its ports, and loses it with that port.
+            self._switch("link", "add", "bridge", "address", "02:00:00:00:00:fe", "type", "bridge")
             self._switch("link", "set", "bridge", "up")
             self._switch("link", "set", "lo", "up")
             # Whoever asks the members stands at the switch.
