@@ -351,8 +351,9 @@ extension DataTree {
     /// The ACL that a new znode at any depth below `folder` gets if its client states none: that of the
     /// nearest znode that exists.
     package func aclForChild(of folder: ZnodePath) -> [ACL] {
-        let nearest = sequence(first: folder, next: \.parent).lazy.compactMap { self.acl(of: $0) }
-            .first
-        return nearest.flatMap { $0.isEmpty ? nil : $0 } ?? ACL.open
+        for ancestor in sequence(first: folder, next: \.parent) {
+            if let nearest = acl(of: ancestor) { return nearest.isEmpty ? ACL.open : nearest }
+        }
+        return ACL.open
     }
 }

@@ -463,6 +463,18 @@ def test_a_request_for_a_lock_does_not_build_the_paths_of_its_sessions_ephemeral
     assert http_thread_seconds(node) - before < 0.4
 
 
+@pytest.mark.timing
+def test_new_znodes_look_for_an_acl_only_up_to_their_nearest_ancestor(node):
+    deep = ""
+    for _ in range(8):
+        deep += "/a" * 250
+        node.http.put(znode(deep, parents=True)).expect(201)
+    before = node.process.cpu_seconds()
+    operations = [{"op": "create", "path": f"{deep}/{n}"} for n in range(490)]
+    node.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    assert node.process.cpu_seconds() - before < 1
+
+
 def share_an_entry(node, count):
     """Lets many requests of one session wait for `/lock`. Returns their connections."""
     session = new_session(node)
