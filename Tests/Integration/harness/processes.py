@@ -118,6 +118,10 @@ class Process:
         fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
         return sum(map(int, fields[11:13])) / os.sysconf("SC_CLK_TCK")
 
+    def holds_deleted_files(self):
+        links = Path(f"/proc/{self.pid}/fd").iterdir()
+        return any(os.path.realpath(link).endswith(" (deleted)") for link in links)
+
     def peak_memory_bytes(self):
         """The most memory that it has used so far."""
         status = Path(f"/proc/{self.pid}/status").read_text()

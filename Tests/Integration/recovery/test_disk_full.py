@@ -391,6 +391,8 @@ def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
         eventually(lambda: write(0), "the next log begins")
         for file in member.snapshot_files()[:-1] + member.log_files()[:-1]:
             file.unlink()
+        # A deleted file gives its space back only when the node has closed it.
+        eventually(lambda: not member.process.holds_deleted_files(), "the files are closed")
         member.disk.fill(leaving=114 << 20)
         # A snapshot that fails takes the free space for a moment, so single refusals mean nothing.
         accepted = deque([True], maxlen=20)
