@@ -79,7 +79,7 @@ struct Translation {
         }
         // The dashboard recognizes the proxy by this header.
         headers.add("Via", "1.1 aviary-proxy")
-        // The answer to HEAD has the length of a body that nobody sends.
+        // The answer to HEAD has the length of a body that is not sent.
         let hasLength = isHead && answer.status != 204 && answer.status != 304
         var response = HTTPResponse(
             status: answer.status, headers: headers, body: explainedBody(of: answer),

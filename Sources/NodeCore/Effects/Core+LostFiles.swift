@@ -5,7 +5,7 @@ import Storage
 import Zab
 import ZnodeTree
 
-// If somebody deletes the files of a running node, its memory may have the only copy of the state. So
+// If the files of a running node are deleted, its memory may have the only copy of the state. So
 // the node leaves the ensemble, writes that state to new files, and restarts with them.
 extension Core {
     /// Looks at the files twice a second, on a lane, so that a write costs nothing more. Only a

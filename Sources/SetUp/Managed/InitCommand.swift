@@ -98,7 +98,7 @@ package struct InitCommand: AsyncParsableCommand {
         }
     }
 
-    /// Who still has access. Whoever could use the single node could also make a token there.
+    /// Who still has access. Any client of the single node could also make a token there.
     private func keptAccess(_ present: ExistingNode, _ configuration: Configuration) throws
         -> [String]
     {
