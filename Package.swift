@@ -101,10 +101,18 @@ let package = Package(
                 "Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging,
             ],
             swiftSettings: strict),
-        // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
+        // The state on disk: log, snapshots, epochs, backups. The disk is an interface.
         .target(
             name: "Storage",
-            dependencies: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", deque, logging],
+            dependencies: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", logging],
+            swiftSettings: strict),
+        // What each transaction has changed. It is given its queues and its clock.
+        .target(
+            name: "History", dependencies: ["Jute", "Storage", "ZnodeTree", deque, logging],
+            swiftSettings: strict),
+        // Examines and restores the data of a stopped node.
+        .target(
+            name: "DataTools", dependencies: ["History", "Jute", "Storage", "Text", "ZnodeTree"],
             swiftSettings: strict),
         // ZooKeeper's compressed snapshots. libdeflate cannot read a file piece by piece.
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
@@ -160,7 +168,7 @@ let package = Package(
         .target(
             name: "Edits",
             dependencies: [
-                "APITypes", "Access", "JSON", "Jute", "Replica", "Storage", "TLS", "ZnodeTree",
+                "APITypes", "Access", "History", "JSON", "Jute", "Replica", "Storage", "TLS", "ZnodeTree",
             ], swiftSettings: strict),
         // Whether the ensemble is healthy, and what an operator should do.
         .target(
@@ -173,14 +181,14 @@ let package = Package(
         .target(
             name: "NodeCore",
             dependencies: [
-                "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree", deque, logging,
+                "History", "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree", deque, logging,
             ],
             swiftSettings: strict),
         // One member: replica, disk and sockets on their threads; who waits for which changes.
         .target(
             name: "Node",
             dependencies: [
-                "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica", "Storage",
+                "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica", "Storage",
                 "Zab", "ZnodeTree", logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
@@ -189,7 +197,7 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "ClientProtocol", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "NodeCore",
+                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "NodeCore",
                 heap,
                 logging,
             ],
@@ -210,7 +218,7 @@ let package = Package(
         .target(
             name: "Gateway",
             dependencies: [
-                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "JSON",
+                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History", "JSON",
                 "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport",
                 "Replica",
                 "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
@@ -229,7 +237,7 @@ let package = Package(
         .target(
             name: "Commands",
             dependencies: [
-                "AviaryKit", "CDeflate", "CProcess", "JSON", "JWT", "Jute", "PeerTransport",
+                "AviaryKit", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute", "PeerTransport",
                 "Storage", "TLS", "Text", arguments, "Yams",
                 .product(name: "Mustache", package: "swift-mustache"), nioCore, nioHTTP1, nioPosix,
             ],
@@ -253,8 +261,8 @@ let package = Package(
         .target(
             name: "SetUp",
             dependencies: [
-                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "Gateway", "HTTPServer",
-                "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings", "Storage", "TLS", "Text",
+                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools", "Gateway", "HTTPServer",
+                "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings", "Storage", "TLS", "Text",
                 "Zab", "ZnodeTree", arguments, logging,
             ], swiftSettings: unoptimized),
         // The program, which runs a member.
@@ -262,7 +270,7 @@ let package = Package(
             name: "aviary",
             dependencies: [
                 "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
-                "CProcess", "ClientPort", "ClientProtocol", "Commands", "Edits", "Gateway",
+                "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits", "Gateway",
                 "HTTPServer", "JSON", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
                 "Proxy", "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab",
                 "ZnodeTree",
@@ -298,7 +306,7 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "APITypes", "Access", "ClientProtocol", "ClientTesting", "Gateway",
-                "GatewayTesting", "HTTPServer", "JSON", "JWT", "Jute", "Monitoring", "Node",
+                "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node",
                 "NodeCore", "PeerTransport", "Replica", "Simulation", "Storage", "TLS",
                 "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
@@ -344,7 +352,7 @@ let package = Package(
         .testTarget(
             name: "EditsTests",
             dependencies: [
-                "APITypes", "Access", "Edits", "JSON", "Jute", "Replica", "Simulation", "Storage",
+                "APITypes", "Access", "Edits", "History", "JSON", "Jute", "Replica", "Simulation", "Storage",
                 "TestSupport", "ZnodeTree",
             ], swiftSettings: strict),
         .testTarget(
@@ -381,13 +389,21 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "StorageTests",
-            dependencies: ["Jute", "Simulation", "Storage", "ZnodeTree", logging],
+            dependencies: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree", logging],
+            swiftSettings: strict),
+        .testTarget(
+            name: "HistoryTests",
+            dependencies: ["History", "Jute", "Simulation", "Storage", "ZnodeTree", logging],
+            swiftSettings: strict),
+        .testTarget(
+            name: "DataToolsTests",
+            dependencies: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree"],
             swiftSettings: strict),
         .testTarget(
             name: "GatewayTests",
             dependencies: [
                 "APITypes", "Access", "COpenAPI", "Edits", "Gateway", "GatewayTesting",
-                "HTTPServer", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "Replica",
+                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "Replica",
                 "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),
@@ -397,7 +413,7 @@ let package = Package(
         .testTarget(
             name: "NodeCoreTests",
             dependencies: [
-                "Jute", "Node", "NodeCore", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree",
+                "DataTools", "History", "Jute", "Node", "NodeCore", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree",
                 logging,
             ], swiftSettings: strict),
         .testTarget(
@@ -424,7 +440,7 @@ let package = Package(
         .testTarget(
             name: "SetUpTests",
             dependencies: [
-                "Access", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation", "Storage", "TLS",
+                "Access", "DataTools", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation", "Storage", "TLS",
                 "TestSupport", "Text", "Zab", "ZnodeTree", logging,
             ], swiftSettings: strict),
         .testTarget(

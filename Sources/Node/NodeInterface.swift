@@ -1,7 +1,7 @@
+package import History
 package import Jute
 package import NodeCore
 package import Replica
-package import Storage
 
 /// The part of a node that other modules use. Tests can replace it. Any thread may use it. Each
 /// completion is called exactly once, on a thread of the node.

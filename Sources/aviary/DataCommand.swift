@@ -1,5 +1,6 @@
 import ArgumentParser
 import Commands
+import DataTools
 import Foundation
 import Jute
 import SetUp

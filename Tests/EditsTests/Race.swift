@@ -1,7 +1,7 @@
+import History
 import JSON
 import Jute
 import Simulation
-import Storage
 import Testing
 import ZnodeTree
 

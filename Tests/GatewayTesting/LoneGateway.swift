@@ -2,6 +2,7 @@ import Access
 import Foundation
 package import Gateway
 package import HTTPServer
+import History
 import Jute
 import Logging
 package import Node

@@ -2,10 +2,10 @@ import Dispatch
 import Gateway
 import GatewayTesting
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
-import Storage
 import Synchronization
 import Testing
 

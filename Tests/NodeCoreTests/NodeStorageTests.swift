@@ -7,6 +7,7 @@ import Testing
 import Zab
 import ZnodeTree
 
+@testable import History
 @testable import NodeCore
 @testable import Storage
 

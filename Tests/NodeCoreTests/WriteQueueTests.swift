@@ -6,6 +6,7 @@ import Simulation
 import Testing
 import ZnodeTree
 
+@testable import History
 @testable import NodeCore
 @testable import Storage
 

@@ -1,3 +1,4 @@
+import DataTools
 import Jute
 import Logging
 import NodeCore

@@ -1,3 +1,4 @@
+import DataTools
 import Foundation
 package import Storage
 

@@ -1,9 +1,9 @@
 package import APITypes
 package import Access
+package import History
 package import JSON
 package import Jute
 import Replica
-package import Storage
 import ZnodeTree
 
 /// The opposite of one transaction.

@@ -1,10 +1,10 @@
 import APITypes
+import History
 import Jute
 import Monitoring
 import Node
 import NodeCore
 import Replica
-import Storage
 import Synchronization
 import Zab
 import ZnodeTree

@@ -2,11 +2,11 @@ import APITypes
 import Access
 import Edits
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
 import Replica
-import Storage
 import ZnodeTree
 
 /// `GET /v1/documents/{path}`.

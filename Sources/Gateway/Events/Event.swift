@@ -1,8 +1,8 @@
 import APITypes
+import History
 import JSON
 import Jute
 import Node
-import Storage
 import ZnodeTree
 
 /// One event, as clients get it: a change of a znode, or of its list of children.

@@ -1,9 +1,9 @@
 import APITypes
 import Access
+import History
 import Jute
 import Node
 import Replica
-import Storage
 import ZnodeTree
 
 /// Some of the events after a cursor.

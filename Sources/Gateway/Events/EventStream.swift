@@ -1,10 +1,10 @@
 import APITypes
 import Dispatch
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
-import Storage
 import Synchronization
 
 /// Sends each event when it happens, either as a Server-Sent Event or as a line with a JSON object.

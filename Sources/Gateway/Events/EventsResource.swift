@@ -1,11 +1,11 @@
 import APITypes
 import Access
 import HTTPServer
+import History
 package import JSON
 import Jute
 import Node
 import Replica
-import Storage
 import Synchronization
 import ZnodeTree
 

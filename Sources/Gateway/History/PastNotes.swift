@@ -1,7 +1,7 @@
 import Edits
+import History
 import JSON
 import Jute
-import Storage
 import ZnodeTree
 
 extension HistoryReader {

@@ -1,9 +1,9 @@
 import APITypes
 import Access
 import HTTPServer
+import History
 import Jute
 import Node
-import Storage
 import ZnodeTree
 
 extension PastReads {

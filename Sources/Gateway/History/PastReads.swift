@@ -2,12 +2,12 @@ import APITypes
 import Access
 import Dispatch
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
 import NodeCore
 import Replica
-import Storage
 import Synchronization
 import Text
 import ZnodeTree

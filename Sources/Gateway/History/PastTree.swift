@@ -1,10 +1,10 @@
 import APITypes
 import Access
 import Edits
+import History
 import Jute
 import Node
 import NodeCore
-import Storage
 import Zab
 import ZnodeTree
 

@@ -1,11 +1,11 @@
 import APITypes
 import Edits
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
 import Replica
-import Storage
 import ZnodeTree
 
 /// `POST /v1/undo`.

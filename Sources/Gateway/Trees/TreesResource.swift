@@ -3,6 +3,7 @@ import Access
 import Dispatch
 import Edits
 import HTTPServer
+import History
 import JSON
 import Jute
 import Logging

@@ -1,10 +1,10 @@
 import APITypes
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
 import Replica
-import Storage
 import Synchronization
 import ZnodeTree
 

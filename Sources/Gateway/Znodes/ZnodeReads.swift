@@ -1,12 +1,12 @@
 import APITypes
 import Access
 import HTTPServer
+import History
 import JSON
 import Jute
 import Node
 import NodeCore
 import Replica
-import Storage
 import Synchronization
 import ZnodeTree
 

@@ -1,4 +1,5 @@
 package import APITypes
+import History
 import JSON
 package import Jute
 package import Zab

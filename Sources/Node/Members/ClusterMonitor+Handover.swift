@@ -1,7 +1,7 @@
+import History
 package import Jute
 package import Monitoring
 import NodeCore
-import Storage
 import Synchronization
 package import Zab
 

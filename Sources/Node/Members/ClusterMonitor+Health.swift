@@ -1,3 +1,4 @@
+import History
 package import JSON
 package import Jute
 package import Monitoring

@@ -1,8 +1,8 @@
+import History
 package import Jute
 import Monitoring
 import NodeCore
 import PeerTransport
-import Storage
 import Synchronization
 
 // When a node receives a leader's whole state, its history gets a hole: the transactions that led

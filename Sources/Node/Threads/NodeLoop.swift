@@ -1,3 +1,4 @@
+import History
 import Jute
 import Logging
 import NIOCore

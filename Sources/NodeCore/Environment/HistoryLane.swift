@@ -1,3 +1,4 @@
+package import History
 package import Jute
 package import Storage
 package import ZnodeTree

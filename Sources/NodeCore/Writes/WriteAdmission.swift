@@ -1,6 +1,6 @@
+package import History
 import Jute
 import Replica
-package import Storage
 package import Zab
 import ZnodeTree
 

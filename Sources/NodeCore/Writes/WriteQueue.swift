@@ -1,6 +1,6 @@
 import DequeModule
+import History
 import Replica
-import Storage
 import Synchronization
 import Zab
 

@@ -1,5 +1,6 @@
 import AviaryKit
 package import Commands
+import DataTools
 import Glibc
 package import Jute
 import NodeCore

@@ -1,5 +1,6 @@
 package import ArgumentParser
 import Commands
+import DataTools
 import Foundation
 import Gateway
 import Jute

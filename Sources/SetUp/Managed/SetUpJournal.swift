@@ -1,4 +1,5 @@
 import Commands
+import DataTools
 import Foundation
 import Jute
 import Storage
@@ -130,12 +131,12 @@ package struct SetUpJournal {
             if record.command != .initialize {
                 try replacement.setStateAside(keepingHistory: record.history != nil)
             }
-            if record.losesWrites == true, try disk.exists(replacement.place) {
-                try disk.write([], as: LostWrites.markName, in: replacement.place)
+            if record.losesWrites == true, try disk.exists(replacement.setAside.path) {
+                try disk.write([], as: LostWrites.markName, in: replacement.setAside.path)
             }
             // This may be the only copy of an earlier CA.
             let keys = try [files, staged].map { try disk.content(of: $0.authority.path("ca.key")) }
-            if keys[0] != keys[1] { try replacement.setAside("ca") }
+            if keys[0] != keys[1] { try replacement.setAside.take("ca") }
             record.hasSetAside = true
             try save(record)
         }
@@ -150,8 +151,8 @@ package struct SetUpJournal {
         try disk.rename(path(Self.pendingName), to: path(Self.doneName))
         try disk.syncDirectory(files.directory)
         try removeStaged()
-        return try disk.exists(replacement.place + "/" + FileNames.version)
-            ? replacement.place : nil
+        return try disk.exists(replacement.setAside.path + "/" + FileNames.version)
+            ? replacement.setAside.path : nil
     }
 
     private func folders(_ record: SetUpRecord) -> DataDirectory.Configuration {

@@ -1,7 +1,7 @@
+import History
 import Jute
 import NodeCore
 import Replica
-import Storage
 import Zab
 import ZnodeTree
 

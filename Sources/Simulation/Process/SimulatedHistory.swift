@@ -1,6 +1,6 @@
+import History
 import Jute
 import NodeCore
-import Storage
 import ZnodeTree
 
 /// A history that keeps nothing, because `HistoryChecker` checks the changes. It can fall behind.

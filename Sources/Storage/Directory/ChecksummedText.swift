@@ -37,7 +37,7 @@ extension Disk {
     }
 
     /// Replaces the content of a file with a `ChecksummedText`. Durable on return.
-    func write(
+    package func write(
         values: KeyValuePairs<String, String>, as name: String, in directory: String
     ) throws(StorageError) {
         try write(ChecksummedText(values).bytes, as: name, in: directory)

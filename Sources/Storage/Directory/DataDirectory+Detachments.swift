@@ -43,12 +43,12 @@ extension DataDirectory {
 }
 
 extension Disk {
-    func detachmentCause(of place: String) throws(StorageError) -> DetachmentCause? {
+    package func detachmentCause(of place: String) throws(StorageError) -> DetachmentCause? {
         try value("cause", in: place + FileNames.aboutSuffix).flatMap(DetachmentCause.init)
     }
 
     /// The numbers of a folder's detachments.
-    func detachments(in folder: String) throws(StorageError) -> [Int] {
+    package func detachments(in folder: String) throws(StorageError) -> [Int] {
         let parent = folder + "/" + FileNames.setAside
         return try exists(parent) ? names(in: parent).compactMap { Int($0) } : []
     }

@@ -69,10 +69,10 @@ extension DataDirectory {
     ) throws(StorageError) {
         let history = findings.historyID ?? historyID.load(ordering: .relaxed)
         try checkHasNoOtherData(than: history)
-        let replacement = DataReplacement(in: configuration, now: now, on: disk)
-        try replacement.setAside(FileNames.version)
+        let setAside = SetAsideFolder(in: configuration, now: now, on: disk)
+        try setAside.take(FileNames.version)
         if let logs = configuration.logDirectory {
-            try replacement.setAside(FileNames.version, of: logs)
+            try setAside.take(FileNames.version, of: logs)
         }
         var configuration = configuration
         configuration.reserveBytes = 0

@@ -50,7 +50,7 @@ package final class DataDirectory: Sendable {
     private let locks: Mutex<[any DiskLock]>
 
     var folders: DataFolders { markers.folders }
-    var logPath: String { folders.logs }
+    package var logPath: String { folders.logs }
     var snapshotPath: String { folders.snapshots }
     package var purger: Purger { Purger(self) }
 
@@ -93,20 +93,20 @@ package final class DataDirectory: Sendable {
         findings = try DirectorySurvey(markers)
     }
 
-    func path(ofLog name: Zxid) -> String {
+    package func path(ofLog name: Zxid) -> String {
         logPath + "/" + FileNames.log(name)
     }
 
     /// The epochs in the files. Repairs nothing.
     ///
     /// - Throws: `.disk`.
-    func epochFiles() throws(StorageError) -> EpochFiles {
+    package func epochFiles() throws(StorageError) -> EpochFiles {
         try EpochFiles(on: disk, in: snapshotPath)
     }
 
     /// Whether a node has used the directory, or a restore has written it and no ensemble of
     /// ZooKeeper servers has used it since.
-    func isWrittenByAviary() throws(StorageError) -> Bool {
+    package func isWrittenByAviary() throws(StorageError) -> Bool {
         if findings.isOurs { return true }
         guard let restored = try markers.restored.value("epoch") else { return false }
         return try Epoch(restored) == epochFiles().highestAccepted

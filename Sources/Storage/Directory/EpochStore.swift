@@ -125,14 +125,14 @@ package struct EpochStore: Sendable {
 }
 
 /// The epochs as they are in the files, without repairs.
-struct EpochFiles {
+package struct EpochFiles {
     /// The epochs in ZooKeeper's two files; nil if a file is missing or cannot be read.
-    private(set) var accepted: Epoch?
-    private(set) var current: Epoch?
+    package private(set) var accepted: Epoch?
+    package private(set) var current: Epoch?
     /// The epochs in `aviary.epochs.1` and `.2`, without damaged files.
-    private(set) var copies: [(accepted: Epoch, current: Epoch)] = []
+    package private(set) var copies: [(accepted: Epoch, current: Epoch)] = []
     /// Files that cannot be read.
-    private(set) var damaged: [String] = []
+    package private(set) var damaged: [String] = []
 
     init(on disk: any Disk, in directory: String) throws(StorageError) {
         for name in [FileNames.acceptedEpoch, FileNames.currentEpoch] + FileNames.epochCopies {
@@ -179,9 +179,13 @@ struct EpochFiles {
         return epoch != nil
     }
 
-    var highestAccepted: Epoch? { ([accepted] + copies.map(\.accepted)).compactMap { $0 }.max() }
+    package var highestAccepted: Epoch? {
+        ([accepted] + copies.map(\.accepted)).compactMap { $0 }.max()
+    }
 
-    var highestCurrent: Epoch? { ([current] + copies.map(\.current)).compactMap { $0 }.max() }
+    package var highestCurrent: Epoch? {
+        ([current] + copies.map(\.current)).compactMap { $0 }.max()
+    }
 
     /// Describes a contradiction in the epochs; nil if there is none. A contradiction is only
     /// possible if a file is damaged, or older than the other files.
@@ -190,7 +194,7 @@ struct EpochFiles {
     /// harm. But with a current epoch that is too high, a member could win elections against
     /// members that have newer data. ZooKeeper raises the accepted epoch before the current epoch.
     /// So if only the current epoch is higher than in the copies, its file is damaged.
-    func contradiction(_ lastZxid: Zxid) -> String? {
+    package func contradiction(_ lastZxid: Zxid) -> String? {
         if let current, let before = copies.map(\.current).max(), current > before,
             accepted ?? .min <= copies.map(\.accepted).max() ?? .min
         {

@@ -56,13 +56,13 @@ package enum FileNames {
         log(named: name) != nil || sidecar(named: name) != nil
     }
 
-    static func isSnapshot(_ name: String) -> Bool { SnapshotName(fileName: name) != nil }
+    package static func isSnapshot(_ name: String) -> Bool { SnapshotName(fileName: name) != nil }
 
     /// Whether a file belongs in the folder of the logs only.
     static func belongsToLogs(_ name: String) -> Bool { isLogOrSidecar(name) || name == begun }
 
     /// Whether a file is a part of the member's data: a snapshot, a log or a sidecar.
-    static func isState(_ name: String) -> Bool { isSnapshot(name) || isLogOrSidecar(name) }
+    package static func isState(_ name: String) -> Bool { isSnapshot(name) || isLogOrSidecar(name) }
 
     private static func zxid(in name: String, after prefix: String) -> Zxid? {
         guard name.hasPrefix(prefix) else { return nil }

@@ -9,7 +9,7 @@ extension MarkerFiles {
     /// that this folder was emptied. So `aviary.logdir` is written last: after a crash, a new
     /// folder must not look emptied. Logs are written only after `aviary.logdir` exists. Otherwise,
     /// a start would not notice that their folder was emptied.
-    func save(_ identity: StorageIdentity) throws(StorageError) {
+    package func save(_ identity: StorageIdentity) throws(StorageError) {
         for folder in folders.all {
             try self.identity(in: folder).write(identity.bytes)
         }

@@ -33,7 +33,7 @@ package enum DetachmentCause: String, CaseIterable, Codable, Sendable {
 /// The files of earlier automatic repairs are deleted when a leader's state is installed, and when
 /// the disk is nearly full. Some files are kept until an administrator deletes them: files that were
 /// replaced because an administrator ordered it, and files with transactions that the quorum lacks.
-struct SetAside {
+package struct SetAside {
     private let disk: any Disk
     /// The folder the files come from.
     private let directory: String
@@ -59,7 +59,7 @@ struct SetAside {
         folder = Self.folder(number ?? next, in: directory)
     }
 
-    static func folder(_ number: Int, in directory: String) -> String {
+    package static func folder(_ number: Int, in directory: String) -> String {
         let name = String(number)
         let digits = String(repeating: "0", count: max(0, 4 - name.count)) + name
         return directory + "/" + FileNames.setAside + "/" + digits

@@ -16,7 +16,7 @@ package struct StorageIdentity: Equatable, Sendable {
     }
 
     /// - Returns: Nil if the bytes are damaged.
-    init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         guard let text = ChecksummedText(bytes),
             let history = text["history"].flatMap({ UInt64($0, radix: 16) }),
             let node = text["node"].flatMap({ PeerID($0) }),
@@ -60,7 +60,7 @@ package enum DataLoss: Equatable, Sendable {
     var bytes: [UInt8] { ChecksummedText(["through": bound]).bytes }
 
     /// The last transaction that may be lost, or `unknown`.
-    var bound: String {
+    package var bound: String {
         if case .through(let zxid) = self { zxid.description } else { "unknown" }
     }
 }

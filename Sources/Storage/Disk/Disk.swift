@@ -142,7 +142,7 @@ extension DiskFile {
 }
 
 extension Disk {
-    func size(of path: String) throws(StorageError) -> Int { try open(path, .read).size() }
+    package func size(of path: String) throws(StorageError) -> Int { try open(path, .read).size() }
 
     /// The whole content of a small file, or nil if there is no such file.
     package func content(of path: String) throws(StorageError) -> [UInt8]? {

@@ -1,13 +1,14 @@
-import Jute
+package import Jute
 
 extension Disk {
     /// The names of the log files in a folder, ascending.
-    func logs(in directory: String) throws(StorageError) -> [Zxid] {
+    package func logs(in directory: String) throws(StorageError) -> [Zxid] {
         try names(in: directory).compactMap(FileNames.log(named:)).sorted()
     }
 
     /// The content of a log file's sidecar; nil if there is no sidecar.
-    func sidecar(of log: Zxid, in directory: String) throws(StorageError) -> SidecarContent? {
+    package func sidecar(of log: Zxid, in directory: String) throws(StorageError) -> SidecarContent?
+    {
         try content(of: directory + "/" + FileNames.sidecar(log)).map {
             SidecarContent(bytes: $0, log: log)
         }

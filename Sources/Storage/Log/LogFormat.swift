@@ -64,3 +64,17 @@ package enum LogFormat {
         return extended
     }
 }
+
+extension LoggedRecord {
+    /// Decodes the payload.
+    ///
+    /// - Throws: `.layout` if the payload is not a valid transaction, although its checksums are
+    ///   right.
+    package func transaction() throws(StorageError) -> TxnRecord {
+        do throws(JuteError) {
+            return try TxnRecord(payload: payload)
+        } catch {
+            throw .layout("transaction \(zxid) in \(FileNames.log(position.file)): \(error)")
+        }
+    }
+}

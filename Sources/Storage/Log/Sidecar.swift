@@ -1,4 +1,4 @@
-import Jute
+package import Jute
 
 /// The file `aviary.log.<zxid>` beside the log file `log.<zxid>`. It has the position and checksum
 /// of each record. Its watermark tells how far the log was synced.
@@ -13,7 +13,7 @@ import Jute
 ///
 /// - Source: docs/internals/storage.md, "Torn or rotten";
 ///   docs/internals/files.md, "Sidecars".
-enum Sidecar {
+package enum Sidecar {
     static let slotSize = 32
     static let headerSlots = 1
     static let magic: UInt32 = 0x4156_5343  // "AVSC"
@@ -29,14 +29,14 @@ enum Sidecar {
 
     /// How far a log file was synced when this watermark was written. Only the last watermark in
     /// the sidecar is valid, because a truncation of the log writes a lower watermark.
-    struct Watermark: Equatable, Sendable {
+    package struct Watermark: Equatable, Sendable {
         /// The zxid of the last synced record. If the file has no record yet: the last zxid before
         /// this file.
-        var zxid: Zxid
+        package var zxid: Zxid
         /// Where the next record begins, in bytes from the start of the log file.
-        var offset: Int
+        package var offset: Int
         /// The highest zxid that is known to be committed.
-        var committed: Zxid
+        package var committed: Zxid
     }
 
     static func append(_ slot: Slot, number: Int, log: Zxid, to bytes: inout [UInt8]) {
@@ -91,11 +91,11 @@ enum Sidecar {
 }
 
 /// The content of a sidecar file, without damaged slots.
-struct SidecarContent: Sendable {
+package struct SidecarContent: Sendable {
     /// The last transaction before the log file; nil if the header is damaged.
     private(set) var previous: Zxid?
     /// The last watermark; nil if the log was never synced, or all watermarks are damaged.
-    private(set) var watermark: Sidecar.Watermark?
+    package private(set) var watermark: Sidecar.Watermark?
     /// The records, in the order of their offsets.
     private(set) var records: [ExpectedRecord] = []
 

@@ -4,7 +4,7 @@ package import Jute
 ///
 /// - Source: docs/internals/files.md, "Snapshots".
 package struct SnapshotStore: Sendable {
-    let disk: any Disk
+    package let disk: any Disk
     /// The folder of the snapshots, normally `version-2`.
     let directory: String
 
@@ -16,7 +16,7 @@ package struct SnapshotStore: Sendable {
         self.directory = directory
     }
 
-    func path(of name: SnapshotName) -> String { directory + "/" + name.fileName }
+    package func path(of name: SnapshotName) -> String { directory + "/" + name.fileName }
 
     /// The snapshots that look complete, the newest first.
     ///
@@ -32,7 +32,7 @@ package struct SnapshotStore: Sendable {
     }
 
     /// All snapshots, the newest first.
-    func names() throws(StorageError) -> [SnapshotName] {
+    package func names() throws(StorageError) -> [SnapshotName] {
         try disk.names(in: directory).compactMap(SnapshotName.init(fileName:))
             .sorted { ($0.zxid, $0.fileName) > ($1.zxid, $1.fileName) }
     }

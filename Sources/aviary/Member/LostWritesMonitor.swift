@@ -1,3 +1,4 @@
+import DataTools
 import Logging
 import Monitoring
 import Node

@@ -1,3 +1,4 @@
+import DataTools
 import Glibc
 import Jute
 import Logging

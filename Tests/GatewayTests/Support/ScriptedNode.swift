@@ -1,5 +1,6 @@
 import Dispatch
 import Gateway
+import History
 import Jute
 import Logging
 import Simulation

@@ -1,8 +1,8 @@
+import History
 import Jute
 import Node
 import NodeCore
 import Replica
-import Storage
 
 /// A real node, of which a test replaces some parts.
 protocol WrappedNode: NodeInterface {

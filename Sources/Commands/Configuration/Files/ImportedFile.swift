@@ -1,6 +1,6 @@
 import AviaryKit
+import DataTools
 import Foundation
-import Storage
 
 /// Opens the source of an import: a file, `-`, or a folder that a node has set aside.
 func openImportedFile(_ name: String) throws(AviaryError) -> Int32 {
