@@ -2,6 +2,7 @@ import APITypes
 import AviaryKit
 import Gateway
 import HTTPServer
+import JSON
 import Jute
 import Text
 
@@ -34,6 +35,7 @@ struct Forwarding: Sendable {
     let limit: Duration
     /// Whether it is sent without the login if a node refuses that. The dashboard can then say why.
     let worksWithoutLogin: Bool
+    private let isOfEvents: Bool
 
     /// Refuses what the proxy never passes on.
     static func check(
@@ -80,6 +82,7 @@ struct Forwarding: Sendable {
         limit =
             ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
         worksWithoutLogin = route.isImpersonal
+        isOfEvents = route.address == "/v1/events"
         if Self.lacksConsistency(route, query) {
             request = request.with(parameter: "consistency", "linearizable")
         }
@@ -111,7 +114,7 @@ struct Forwarding: Sendable {
             request.patience = wait + timeout + .seconds(1)
             // A second wait from "now" would skip the events during the first one. Only a node that
             // refuses at once has not begun to wait.
-            if route.address == "/v1/events", try query.text("since") ?? "now" == "now" {
+            if isOfEvents, try query.text("since") ?? "now" == "now" {
                 request.isFinal = { error, elapsed in
                     error.response == nil || elapsed > .milliseconds(250)
                         || Self.isAboutRequest(error)
@@ -120,6 +123,22 @@ struct Forwarding: Sendable {
         } else if route.mayTakeLong || query.contains("recursive") {
             request = request.withLongTimeout()
         }
+    }
+
+    /// The request that continues a wait which a node may have ended early; nil if the answer has news,
+    /// or if the time is over.
+    func restOfWait(_ sent: Request, after answer: Answer, now: ContinuousClock.Instant) -> Request? {
+        guard manner == .read, let (start, length) = sent.timedWait, now - start < length,
+            answer.stream == nil
+        else { return nil }
+        guard isOfEvents else {
+            return answer.status == 200 && sent.headers["If-None-Match"] != nil ? nil : sent
+        }
+        // Any other body, such as a problem, goes to the client as it is.
+        guard let batch = try? JSONParser.parse(answer.body), batch["events"] == .array([]),
+            let next = batch["next"]?.text
+        else { return nil }
+        return sent.with(parameter: "since", next)
     }
 
     /// Whether the client has chosen nothing for a read of the tree. A node of 0.8 would then answer from

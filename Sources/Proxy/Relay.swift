@@ -3,6 +3,7 @@ import AviaryKit
 import Foundation
 import Gateway
 import HTTPServer
+import Synchronization
 
 /// Passes the requests of local programs on to the ensemble, as its rules decide.
 final class Relay: Sendable {
@@ -11,6 +12,8 @@ final class Relay: Sendable {
     let login: EnsembleClient?
     let anonymous: EnsembleClient
     private let tokenPath: String?
+    /// The tag of the last list of members that a node has sent.
+    private let membersTag: Mutex<Substring?> = Mutex(nil)
 
     init(login: ClientSettings?, anonymous: ClientSettings) {
         // A port may demand the login's certificate, even for a probe.
@@ -48,7 +51,7 @@ final class Relay: Sendable {
         let client = withheld == nil ? login ?? anonymous : anonymous
         let answer: Answer
         do {
-            answer = try await call(request, forwarding, with: client)
+            answer = try await callForWholeWait(request, forwarding, with: client)
         } catch
             where error.response?.status == 401 && withheld == nil && forwarding.worksWithoutLogin
         {
@@ -67,6 +70,31 @@ final class Relay: Sendable {
         exchange.respond(translation.response(to: answer, stream: stream))
         guard let stream, let pieces = answer.stream, let node = answer.endpoint else { return }
         await watch.during(node) { await Self.copy(pieces, to: stream) }
+    }
+
+    /// A node ends a wait when the members change, so that the proxy learns them. That is no news for
+    /// the proxy's client, so its wait goes on.
+    private func callForWholeWait(
+        _ request: Request, _ forwarding: Forwarding, with client: EnsembleClient
+    ) async throws(AviaryError) -> Answer {
+        let known = membersTag.withLock { $0 }
+        func rest(after answer: Answer?) -> Request? {
+            guard let answer,
+                let tag = answer.header("Aviary-Members")?.prefix(while: { $0 != " " })
+            else { return nil }
+            membersTag.withLock { $0 = tag }
+            return tag == known ? nil : forwarding.restOfWait(request, after: answer, now: .now)
+        }
+        let next: Request
+        do {
+            let answer = try await call(request, forwarding, with: client)
+            guard let found = rest(after: answer) else { return answer }
+            next = found
+        } catch {
+            guard let found = rest(after: error.response) else { throw error }
+            next = found
+        }
+        return try await callForWholeWait(next, forwarding, with: client)
     }
 
     private func call(_ request: Request, _ forwarding: Forwarding, with client: EnsembleClient)

@@ -94,6 +94,26 @@ def test_programs_outlive_all_their_members(busy, launch, tmp_path):
     assert busy.attempt("get", "/config/color").stderr == ""
 
 
+def test_a_wait_through_the_proxy_outlasts_a_change_of_the_members(busy, tmp_path):
+    def waiting():
+        with node.client() as admin:
+            return admin.get("/v1/watchers").text.count('"/outlasting"')
+
+    node = busy.members[0]
+    variables = busy.login_variables | {"AVIARY_ENDPOINTS": f"https://127.0.0.1:{node.port}"}
+    with RunningProxy(tmp_path, variables) as proxy:
+        tag = proxy.http.put(znode("/outlasting"), "old").expect(201).headers["ETag"]
+        polls = [
+            proxy.curl("/v1/events?path=/outlasting&include=value&wait=5m"),
+            proxy.curl("/v1/znodes/outlasting?wait=5m", "-H", f"If-None-Match: {tag}"),
+        ]
+        eventually(lambda: waiting() == len(polls), "both wait")
+        busy.replace(busy.members[2])
+        proxy.http.put(znode("/outlasting"), "new").expect(200)
+        for poll in polls:
+            assert '"text":"new"' in poll.communicate(timeout=30)[0]
+
+
 def test_a_waiting_client_hears_of_a_new_member_at_once(busy):
     node = busy.members[0]
     with node.client(busy.token) as http, ThreadPoolExecutor() as pool:
