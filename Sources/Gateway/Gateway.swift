@@ -192,7 +192,7 @@ package final class Gateway: HTTPHandler {
             request, credentials: Credentials(), requestID: requestIDs.id(for: request.head.headers)
         ) {
             reservation in
-            self.responder.lanes.queries.async {
+            self.responder.queues.queries.async {
                 reservation.end()
                 if let response = self.begin(request, client, latest: latest) {
                     client.reply(response)
@@ -275,7 +275,7 @@ package final class Gateway: HTTPHandler {
             // Another node may have opened the session a moment ago. Wait until this node knows it.
             guard node.served.read({ $0.timeout(of: session) != nil }) else {
                 return try node.withLiveSession(session) { _ in
-                    .lane(.parsing) { () throws(Problem) in try self.dispatch(call) }
+                    .queue(.parsing) { () throws(Problem) in try self.dispatch(call) }
                 }
             }
         }
@@ -285,7 +285,7 @@ package final class Gateway: HTTPHandler {
         {
             // Parsing or hashing a long body takes long, and this thread also serves other
             // connections. So continue on another queue.
-            return .lane(.parsing) { () throws(Problem) in try self.dispatch(call) }
+            return .queue(.parsing) { () throws(Problem) in try self.dispatch(call) }
         }
         return try dispatch(call)
     }
@@ -326,7 +326,7 @@ package final class Gateway: HTTPHandler {
         unless refusal: @escaping @Sendable (ReadOutcome) -> Problem?
     ) {
         node.linearize(timeout: timeout) { outcome in
-            self.responder.lanes.parsing.async {
+            self.responder.queues.parsing.async {
                 reservation.end()
                 if let problem = refusal(outcome) {
                     request.receiver?.abandon()

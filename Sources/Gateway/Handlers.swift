@@ -56,7 +56,7 @@ struct Handlers: Sendable {
         let watch = ClusterStateProvider(
             context: context, members: members, gate: admission.gate, metrics: counts)
         let runner = ChangeRunner(
-            node: node, lanes: responder.lanes, metrics: counts,
+            node: node, queues: responder.queues, metrics: counts,
             maxTreeBytes: ProcessMemory(on: disk).plan.treeBytes)
         znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
         znodeWrites = ZnodeWrites(node: node, runner: runner)

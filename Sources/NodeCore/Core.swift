@@ -13,14 +13,14 @@ import ZnodeTree
 package final class Core {
     /// What a core is given.
     package struct Environment {
-        package let lanes: any Lanes
+        package let threads: any NodeThreads
         package let links: any PeerLinks
         /// Must outlive the core.
         package unowned let host: any NodeHost
         package let logger: Logger
 
-        package init(lanes: any Lanes, links: any PeerLinks, host: any NodeHost, logger: Logger) {
-            self.lanes = lanes
+        package init(threads: any NodeThreads, links: any PeerLinks, host: any NodeHost, logger: Logger) {
+            self.threads = threads
             self.links = links
             self.logger = logger
             self.host = host
@@ -41,7 +41,7 @@ package final class Core {
     /// The last `DiskMark` that this process has announced.
     package internal(set) var diskMark: Zxid = .zero
 
-    let lanes: any Lanes
+    let threads: any NodeThreads
     let links: any PeerLinks
     unowned let host: any NodeHost
     let logger: Logger
@@ -70,12 +70,12 @@ package final class Core {
     ///   - interceptor: Stands between the replica and this core, to see or drop each effect.
     package init(
         opened: borrowing OpenedNode, settings: NodeSettings, environment: Environment,
-        log: any LogLane,
-        history: any HistoryLane, random: any RandomNumberGenerator & Sendable,
+        log: any LogThread,
+        history: any HistoryThread, random: any RandomNumberGenerator & Sendable,
         interceptor: (any ReplicaEnvironment)? = nil
     ) {
         self.settings = settings
-        lanes = environment.lanes
+        threads = environment.threads
         links = environment.links
         logger = environment.logger
         host = environment.host
@@ -84,16 +84,16 @@ package final class Core {
         storage = NodeStorage(
             directory: opened.directory, log: log, epochs: opened.epochs, history: history,
             found: (opened.sinceSnapshot.transactions, opened.sinceSnapshot.bytes),
-            settings: settings, lanes: lanes, logger: logger)
+            settings: settings, threads: threads, logger: logger)
         recoveryCoordinator = RecoveryCoordinator(
             opened.directory, firstMembers: settings.firstMembers, statusPublisher: statusPublisher,
-            lanes: lanes,
+            threads: threads,
             logger: logger)
         digests = DigestLog(exactAfter: opened.exactAfter)
         initialHold = opened.hold
         hasOutdatedMembers = opened.hasOutdatedMembers
         hasZooKeeperHistory = opened.peer.state.hasZooKeeperHistory
-        space = SpaceManager(settings, storage, lanes: lanes, logger: logger)
+        space = SpaceManager(settings, storage, threads: threads, logger: logger)
         writeQueue = WriteQueue(history)
         operatorLog = OperatorLog(logger, initializePath: opened.directory.markers.initialize.path)
         knownServers = KnownServers(configured: settings.membership.servers, hasTLS: links.hasTLS)
@@ -112,7 +112,7 @@ package final class Core {
 
     deinit { link.detach() }
 
-    package var now: Milliseconds { lanes.now }
+    package var now: Milliseconds { threads.now }
     package var currentEpochOnDisk: Epoch { storage.epochs.current }
 
     /// Called at the start, and whenever the members have changed. Nil stands for static members.
@@ -154,7 +154,7 @@ package final class Core {
     }
 
     /// Runs the jobs of other threads.
-    package func run(_ jobs: [Lanes.Job]) {
+    package func run(_ jobs: [NodeThreads.Job]) {
         guard !jobs.isEmpty, replica != nil else { return }
         beginBatch()
         for job in jobs {
@@ -231,7 +231,7 @@ package final class Core {
     /// Begins the first election.
     package func start() {
         recoveryCoordinator.pollForFlag()
-        watchFiles(on: lanes.makeLane(.space))
+        watchFiles(on: threads.makeQueue(.space))
         step(.start(heldFor: initialHold))
         // A long log gets its snapshot before a leader adds to it. But the folder of a held node may
         // belong to another ensemble.

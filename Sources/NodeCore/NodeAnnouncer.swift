@@ -14,7 +14,7 @@ struct NodeAnnouncer {
     private var replica: Replica? { link?.target }
     let core: WeakLink<Core>
     private var host: (any NodeHost)? { core.target?.host }
-    let lanes: any Lanes
+    let threads: any NodeThreads
 
     /// Publishes the address of this node in an ephemeral znode. The znode belongs to the node's
     /// own session, so it is deleted when the node is gone. A persistent copy is for `MemberKinds`.
@@ -49,7 +49,7 @@ struct NodeAnnouncer {
         guard case .committed = outcome else {
             // Another client has changed the same znodes, or there is no leader. Try again later.
             host?.schedule(after: 1_000) {
-                lanes.post { [session] core in
+                threads.post { [session] core in
                     if core.replica?.gatewaySession == session { core.announceNode(session) }
                 }
             }
@@ -71,7 +71,7 @@ struct NodeAnnouncer {
     private func submitAsNode(_ write: Write, complete: @escaping WriteCompletion = { _ in }) {
         replica?.submit(
             write, Caller(identities: [Identity(scheme: "super", id: "")]),
-            deadline: lanes.now + 10_000,
-            now: lanes.now, complete: complete)
+            deadline: threads.now + 10_000,
+            now: threads.now, complete: complete)
     }
 }

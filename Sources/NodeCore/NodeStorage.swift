@@ -9,12 +9,12 @@ import ZnodeTree
 /// thread, and waits for them only if the replica needs the result.
 final class NodeStorage {
     let directory: DataDirectory
-    let history: any HistoryLane
-    let log: any LogLane
+    let history: any HistoryThread
+    let log: any LogThread
     private(set) var epochs: EpochStore
     private let logger: Logger
     let snapshots: SnapshotManager
-    private let reading: any Lane
+    private let reading: any WorkQueue
     private let readingBytes: Int
     private var backpressure: LogBackpressure
     private let readers = PausedReaders()
@@ -29,8 +29,9 @@ final class NodeStorage {
 
     /// `found` is the part of the log that the start has found after its snapshot.
     init(
-        directory: DataDirectory, log: any LogLane, epochs: EpochStore, history: any HistoryLane,
-        found: (transactions: Int, bytes: Int), settings: NodeSettings, lanes: any Lanes,
+        directory: DataDirectory, log: any LogThread, epochs: EpochStore,
+        history: any HistoryThread,
+        found: (transactions: Int, bytes: Int), settings: NodeSettings, threads: any NodeThreads,
         logger: Logger
     ) {
         self.directory = directory
@@ -38,10 +39,10 @@ final class NodeStorage {
         self.log = log
         self.epochs = epochs
         snapshots = SnapshotManager(
-            directory: directory, history: history, retention: settings.retention, lanes: lanes,
+            directory: directory, history: history, retention: settings.retention, threads: threads,
             logger: logger)
         backpressure = LogBackpressure(longLogBytes: settings.longLogBytes)
-        reading = lanes.makeLane(.logReading)
+        reading = threads.makeQueue(.logReading)
         readingBytes = settings.pieceBytes.log
         snapshots.savedPosition = -found.bytes - found.transactions * LogFormat.diskOverhead
         self.logger = logger
@@ -197,7 +198,7 @@ final class NodeStorage {
         let snapshotReceiver = SnapshotReceiver()
         self.snapshotReceiver = snapshotReceiver
         let directory = directory
-        snapshots.lane.run { [snapshots] in
+        snapshots.queue.run { [snapshots] in
             // Remove the files that earlier repairs have set aside. The received state may need
             // their space, and newer files will be set aside when it is installed.
             snapshots.removeSetAsideFiles()
@@ -211,7 +212,7 @@ final class NodeStorage {
         guard let snapshotReceiver else { return }
         backpressure.receive(bytes: chunk.count)
         snapshotReceiver.waiting.add(chunk.count, ordering: .relaxed)
-        snapshots.lane.run {
+        snapshots.queue.run {
             snapshotReceiver.write { writer throws(StorageError) in try writer?.append(chunk) }
             snapshotReceiver.waiting.subtract(chunk.count, ordering: .relaxed)
         }
@@ -236,7 +237,7 @@ final class NodeStorage {
         reading.run { [readers] in readers.removeAll() }
         flushAppends()
         let (directory, log, position) = (directory, log, backpressure.position)
-        snapshots.lane.run { [snapshots] in
+        snapshots.queue.run { [snapshots] in
             snapshots.savedPosition = position
             // The node leaves now, and comes back when there is space.
             if snapshotReceiver.lacksSpace {
@@ -271,7 +272,7 @@ final class NodeStorage {
     func stop() {
         cancelSnapshotWait()
         flushAppends()
-        snapshots.lane.drain()
+        snapshots.queue.drain()
         history.sync(through: history.last)
         history.close()
         log.stop()

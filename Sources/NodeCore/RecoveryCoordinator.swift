@@ -49,8 +49,8 @@ package final class RecoveryCoordinator: Sendable {
     private let firstMembers: SavedMembers?
     private let logger: Logger
     private let statusPublisher: StatusPublisher
-    private let lanes: any Lanes
-    private let lane: any Lane
+    private let threads: any NodeThreads
+    private let queue: any WorkQueue
     private let current = Mutex<RecoveryReport?>(nil)
     private let held = Mutex<(served: DataTree, tail: [Proposal])?>(nil)
     private let isRebuildOrdered = Mutex(false)
@@ -60,13 +60,13 @@ package final class RecoveryCoordinator: Sendable {
     package init(
         _ directory: DataDirectory, firstMembers: SavedMembers? = nil,
         statusPublisher: StatusPublisher,
-        lanes: any Lanes, logger: Logger
+        threads: any NodeThreads, logger: Logger
     ) {
         self.directory = directory
         self.firstMembers = firstMembers
         self.statusPublisher = statusPublisher
-        self.lanes = lanes
-        lane = lanes.makeLane(.recovery)
+        self.threads = threads
+        queue = threads.makeQueue(.recovery)
         self.logger = logger
     }
 
@@ -104,7 +104,7 @@ package final class RecoveryCoordinator: Sendable {
         // If the reason is not `wouldLose`, the whole log belongs to another ensemble, so all of
         // its transactions would be lost.
         let first = if case .wouldLose(let lost) = hold { lost.common } else { Zxid.zero }
-        lane.run {
+        queue.run {
             let lost = self.lostWrites(after: first, through: end)
             let report = RecoveryReport(
                 node: node, hold: hold, end: end, lost: lost.transactions, writesByPath: lost.byPath
@@ -120,7 +120,7 @@ package final class RecoveryCoordinator: Sendable {
         var lost = LostWrites()
         do throws(StorageError) {
             _ = try directory.auditLogs { record throws(StorageError) in
-                // A stop waits for this lane, and the logs may be long.
+                // A stop waits for this queue, and the logs may be long.
                 if isStopped.load(ordering: .relaxed) { throw .refused("the node is stopping") }
                 guard record.zxid > first, record.zxid <= end else { return }
                 // An unreadable transaction would be lost too, so it is counted.
@@ -144,7 +144,7 @@ package final class RecoveryCoordinator: Sendable {
     package func rebuild(after report: RecoveryReport, because reason: String) throws(StorageError)
         -> String?
     {
-        guard !statusPublisher.status(now: lanes.now).otherMembers.isEmpty else {
+        guard !statusPublisher.status(now: threads.now).otherMembers.isEmpty else {
             return "No other member has data that could replace this node's data."
         }
         if isRebuildOrdered.withLock({ exchange(&$0, with: true) }) {
@@ -162,12 +162,12 @@ package final class RecoveryCoordinator: Sendable {
             throw error
         }
         // After a moment, so that the administrator gets an answer first.
-        lane.run(after: 200) { self.restartNow() }
+        queue.run(after: 200) { self.restartNow() }
         return nil
     }
 
     func pollForFlag() {
-        lane.run(after: 1_000) { [weak self] in
+        queue.run(after: 1_000) { [weak self] in
             guard let self, !isStopped.load(ordering: .relaxed) else { return }
             do throws(StorageError) {
                 try checkForFlag()
@@ -180,7 +180,7 @@ package final class RecoveryCoordinator: Sendable {
 
     func stop() {
         isStopped.store(true, ordering: .relaxed)
-        lane.drain()
+        queue.drain()
     }
 
     /// With the file `flags/force_recovery` in the data directory, an administrator permits the node to
@@ -191,7 +191,7 @@ package final class RecoveryCoordinator: Sendable {
         let report = report
         // Shortly after a start, the node does not know yet whether it is held. Keep the file until
         // this is known.
-        if report == nil, !statusPublisher.status(now: lanes.now).isSynchronized { return }
+        if report == nil, !statusPublisher.status(now: threads.now).isSynchronized { return }
         try removeFlagFile()
         guard let report else {
             return warn("flags/force_recovery is refused: the node is not held")
@@ -248,7 +248,7 @@ package final class RecoveryCoordinator: Sendable {
         let path = dataDirectory + "/recovery.audit"
         let isNew = try !disk.exists(path)
         let file = try disk.open(path, isNew ? .create : .update)
-        let text = "\(lanes.wallClock.milliseconds) \(String(line.map { $0.isNewline ? " " : $0 }))"
+        let text = "\(threads.wallClock.milliseconds) \(String(line.map { $0.isNewline ? " " : $0 }))"
         try file.write(Array((text + "\n").utf8), at: try file.size())
         try file.sync()
         if isNew { try disk.syncDirectory(dataDirectory) }

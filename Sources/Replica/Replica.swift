@@ -19,7 +19,7 @@ package final class Replica {
         /// because this node's tree was out of date.
         package var maximumAttempts = 16
         /// How many ephemerals of ended sessions the leader may delete in an eighth of a tick, in
-        /// each lane of `SessionClosingQueue`.
+        /// each part of `SessionClosingQueue`.
         package var ephemeralsAtOnce = 10_000
         /// For how long the record of an idempotency key is kept at least.
         package var keyRetentionMs: Milliseconds = 600_000

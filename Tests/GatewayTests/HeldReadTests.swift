@@ -64,12 +64,12 @@ import Testing
                 #expect(direct == nil)
             }
             try await lone.waitForWaits(2)
-            lone.gateway.responder.lanes.reading.suspend()
+            lone.gateway.responder.queues.reading.suspend()
             await lone.send(.put, "/v1/znodes/long", String(repeating: "x", count: 100_000))
             await lone.send(.put, "/v1/znodes/short")
             var order = answers.makeAsyncIterator()
             let first = await order.next()
-            lone.gateway.responder.lanes.reading.resume()
+            lone.gateway.responder.queues.reading.resume()
             let second = await order.next()
             #expect([first, second] == [short, long])
         }

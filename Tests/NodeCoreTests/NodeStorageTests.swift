@@ -11,19 +11,19 @@ import ZnodeTree
 @testable import NodeCore
 @testable import Storage
 
-private final class Queues: Lanes {
+private final class Queues: NodeThreads {
     let snapshots = DispatchQueue(label: "snapshots")
     let now: Milliseconds = 0
     let wallClock = Duration.zero
-    func makeLane(_ name: LaneName) -> any Lane {
+    func makeQueue(_ name: QueueName) -> any WorkQueue {
         name == .snapshot ? snapshots : DispatchQueue(label: "other")
     }
-    func post(_ job: @escaping Lanes.Job) {}
+    func post(_ job: @escaping NodeThreads.Job) {}
 }
 
 @Suite struct NodeStorageTests {
     private let disk = MemoryDisk()
-    private let lanes = Queues()
+    private let threads = Queues()
     private let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
 
     private var settings: NodeSettings {
@@ -56,7 +56,7 @@ private final class Queues: Lanes {
         return NodeStorage(
             directory: opened.directory, log: LogWriter(log, slowSync: .seconds(1)) { _ in },
             epochs: opened.epochs, history: history, found: (transactions, logBytes),
-            settings: settings, lanes: lanes,
+            settings: settings, threads: threads,
             logger: logger)
     }
 
@@ -70,7 +70,7 @@ private final class Queues: Lanes {
     @Test func `a node is behind if its log grows much while a snapshot is written`() throws {
         let storage = try openStorage()
         defer { storage.stop() }
-        lanes.snapshots.suspend()
+        threads.snapshots.suspend()
         storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
         for counter: UInt32 in 1...3 {
             #expect(!storage.isBehind && storage.hasCaughtUp)
@@ -79,8 +79,8 @@ private final class Queues: Lanes {
         }
         #expect(storage.isBehind && !storage.hasCaughtUp)
 
-        lanes.snapshots.resume()
-        lanes.snapshots.sync {}
+        threads.snapshots.resume()
+        threads.snapshots.sync {}
         #expect(!storage.isBehind && storage.hasCaughtUp)
     }
 
@@ -90,12 +90,12 @@ private final class Queues: Lanes {
         defer { storage.stop() }
         for isFirst in [true, false] {
             storage.snapshots.savedPosition = -(5 << 20)
-            lanes.snapshots.suspend()
+            threads.snapshots.suspend()
             storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
             // If it waited for each snapshot that fails, a node with a full disk could not delete.
             #expect(storage.isBehind == isFirst)
-            lanes.snapshots.resume()
-            lanes.snapshots.sync {}
+            threads.snapshots.resume()
+            threads.snapshots.sync {}
             #expect(storage.hasCaughtUp)
         }
     }
@@ -129,13 +129,13 @@ private final class Queues: Lanes {
         defer { storage.stop() }
         #expect(storage.isLogLong)
         for fails in [true, false] {
-            lanes.snapshots.suspend()
+            threads.snapshots.suspend()
             storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
             let done = DispatchSemaphore(value: 0)
             storage.log.perform({ [disk] _ in disk.failsNextWrite = fails }) { _ in done.signal() }
             done.wait()
-            lanes.snapshots.resume()
-            lanes.snapshots.sync {}
+            threads.snapshots.resume()
+            threads.snapshots.sync {}
             #expect(storage.isLogLong == fails)
         }
     }
@@ -148,7 +148,7 @@ private final class Queues: Lanes {
         try disk.setAside(["snapshot.7"], of: directory.snapshotPath, because: .damagedSnapshot)
         try directory.markers.recordLoss(.unknown)
         func keepsCopy() throws -> Bool {
-            lanes.snapshots.sync { storage.snapshots.freeSpaceToRejoin(logAfterSnapshot: 0) }
+            threads.snapshots.sync { storage.snapshots.freeSpaceToRejoin(logAfterSnapshot: 0) }
             return try directory.detachments().contains { $0.cause == .damagedSnapshot }
         }
         #expect(try keepsCopy())

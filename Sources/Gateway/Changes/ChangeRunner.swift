@@ -25,7 +25,7 @@ struct ChangeRunner: Sendable {
     typealias Planner<Plan> = @Sendable (PlanningContext) throws(Problem) -> Plan
 
     let node: any NodeInterface
-    let lanes: WorkLanes
+    let queues: WorkQueues
     let metrics: RequestMetrics
     /// The memory that the tree may use.
     let maxTreeBytes: Int
@@ -33,10 +33,11 @@ struct ChangeRunner: Sendable {
 
     /// The plan that `run` would carry out now, or its refusal.
     func preview<Plan: PlannedChange>(
-        _ call: Call, as caller: Caller, on lane: WorkLanes.Name, _ planner: @escaping Planner<Plan>
+        _ call: Call, as caller: Caller, on queue: WorkQueues.Name,
+        _ planner: @escaping Planner<Plan>
     ) async throws(Problem) -> Plan {
         try await node.awaitLinearization(call)
-        return try await lanes[lane].run { () throws(Problem) in
+        return try await queues[queue].run { () throws(Problem) in
             if caller.hasLeft() { throw Problem(.abandoned) }
             // The request was admitted with an older tree, and no transaction will check it again.
             try call.requireCurrentRights()
@@ -55,7 +56,7 @@ struct ChangeRunner: Sendable {
     /// - Returns: The last plan, what all plans have applied, and the last transaction. A change
     ///   without differences commits an empty one.
     func run<Plan: PlannedChange>(
-        _ call: Call, as caller: Caller, on lane: WorkLanes.Name, retryPolicy: RetryPolicy,
+        _ call: Call, as caller: Caller, on queue: WorkQueues.Name, retryPolicy: RetryPolicy,
         planner: @escaping Planner<Plan>,
         willApply: (Plan, _ step: Int) throws(Problem) -> Void = { _, _ in }
     ) async throws(Problem) -> (plan: Plan, progress: ChangeProgress, last: WriteOutcome.Committed)
@@ -69,7 +70,7 @@ struct ChangeRunner: Sendable {
         do throws(Problem) {
             while true {
                 let plannedAt = node.servedZxid
-                let plan = try await lanes[lane].run { [progress] () throws(Problem) in
+                let plan = try await queues[queue].run { [progress] () throws(Problem) in
                     try retryPolicy.requireRetryAllowed(
                         after: progress.collisions, isLate: .now > deadline)
                     return try self.plan(call, caller: caller, progress: progress, planner: planner)

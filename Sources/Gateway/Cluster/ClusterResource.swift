@@ -37,7 +37,7 @@ struct ClusterResource: Sendable {
 
     /// `GET /v1/cluster/timeline`.
     func readTimeline(_ call: Call) -> Reply {
-        .lane(.reading) { () throws(Problem) in
+        .queue(.reading) { () throws(Problem) in
             .now(
                 call.json(zxid: node.servedZxid) {
                     watch.timeline.write(to: &$0, now: node.wallClock)

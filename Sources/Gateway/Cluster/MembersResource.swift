@@ -168,7 +168,7 @@ struct MembersResource: Sendable {
                         asking: [successor], until: .now + .seconds(1)))
             }
         } then: { (obstacles: LeaderObstacles) in
-            .lane(.reading) { () throws(Problem) in
+            .queue(.reading) { () throws(Problem) in
                 guard let obstacle = obstacles[successor],
                     successor != node.status.protocolStatus.leader
                 else { return submitHandover(to: successor, call) }

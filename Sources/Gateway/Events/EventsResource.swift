@@ -321,7 +321,7 @@ private final class EventPolling: Sendable {
 extension EventsResource {
     /// `GET /v1/watchers`, for administrators: the requests that wait, and what they wait for.
     func readWatchers(_ call: Call) throws(Problem) -> Reply {
-        .lane(.reading) { () throws(Problem) in
+        .queue(.reading) { () throws(Problem) in
             let watchers = self.node.waits.descriptions
             let size = 64 + 192 * watchers.count
             return .now(

@@ -182,7 +182,7 @@ extension HistoryResource {
             node.history.export(after: place, through: last, complete: $0)
         }) { piece in
             // Signing a long answer takes too long for the waits thread.
-            .lane(.reading, isBegun: true) { () throws(Problem) in
+            .queue(.reading, isBegun: true) { () throws(Problem) in
                 guard let piece else { throw Problem(.cursorExpired) }
                 return .now(
                     call.response(zxid: node.servedZxid, type: "application/octet-stream", piece))

@@ -57,7 +57,7 @@ extension NodeInterface {
         // Perhaps the client got the lock through another node, and this node does not know it yet.
         // So check again when this node has applied all acknowledged writes.
         return .current { () throws(Problem) in
-            return .lane(.reading) { () throws(Problem) in
+            return .queue(.reading) { () throws(Problem) in
                 // If the client has disconnected, do not write: perhaps it has already written a
                 // newer value through another node.
                 if call.client.hasLeft { throw Problem(.abandoned) }

@@ -28,7 +28,7 @@ struct CommandsResource: Sendable {
             let listsConnections = ["stats", "stat", "connections", "cons"].contains(name)
             return answer(name, to: call, with: listsConnections ? .connections : .none)
         }
-        return .lane(.reading) {
+        return .queue(.reading) {
             let waits = node.waits.descriptions.map { $0.interests.map(\.path) }
             let paths = Set(waits.joined())
             let summary = (
@@ -44,7 +44,7 @@ struct CommandsResource: Sendable {
     ) -> Reply {
         .after({ context.options.clientPortReport(details, $0) }) {
             clients throws(Problem) in
-            .lane(.reading) { () throws(Problem) in
+            .queue(.reading) { () throws(Problem) in
                 let commands = AdminCommands(
                     source: self, clients: clients, waits: waits,
                     showsSessions: call.credentials.role == .admin)

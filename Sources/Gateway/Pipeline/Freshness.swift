@@ -149,7 +149,7 @@ final class Freshness: Sendable {
     func readAfterWaiting(_ isShort: () -> Bool, _ read: @escaping ReplyStep) throws(Problem)
         -> Reply
     {
-        if readsAfterWaiting.isUsedUp || !isShort() { return .lane(.reading, read) }
+        if readsAfterWaiting.isUsedUp || !isShort() { return .queue(.reading, read) }
         let reply = try read()
         if case .now(let response) = reply { readsAfterWaiting.charge(response.body.count) }
         return reply

@@ -26,22 +26,22 @@ enum Reply: Sendable {
     case confirmed(ReplyStep)
     /// Wait for a change.
     indirect case wait(LongPoll.Plan)
-    /// Continue on a lane. The request is refused if it waits there for too long, unless it `isBegun`:
+    /// Continue on a queue. The request is refused if it waits there for too long, unless it `isBegun`:
     /// it may have changed something, or has waited on purpose.
-    case lane(WorkLanes.Name, isBegun: Bool = false, ReplyStep)
+    case queue(WorkQueues.Name, isBegun: Bool = false, ReplyStep)
     case task(@Sendable () async throws(Problem) -> HTTPResponse)
     /// Start something whose completion continues the request, exactly once.
     case later(@Sendable (PendingReply) -> Void)
 
-    /// Continues at once, or on the lane for long reads.
+    /// Continues at once, or on the queue for long reads.
     static func run(aside isLong: Bool, isBegun: Bool = false, _ make: @escaping ReplyStep)
         throws(Problem) -> Reply
     {
-        isLong ? .lane(.reading, isBegun: isBegun, make) : try make()
+        isLong ? .queue(.reading, isBegun: isBegun, make) : try make()
     }
 
     /// Continues on the thread that delivers a result. Unless that is the replica's thread, nothing
-    /// would send an answer, so `next` must return `.lane` or `.later`.
+    /// would send an answer, so `next` must return `.queue` or `.later`.
     static func after<Value: Sendable>(
         _ start: @escaping @Sendable (@escaping @Sendable (Value) -> Void) -> Void,
         then next: @escaping @Sendable (Value) throws(Problem) -> Reply

@@ -14,7 +14,7 @@ struct PendingReply: Sendable {
     fileprivate let responder: Responder
 
     /// Runs the next step. An answer is sent at the end of this thread's batch, so only the replica's
-    /// thread, the waits thread and the lanes may answer here.
+    /// thread, the waits thread and the queues may answer here.
     func resume(_ make: () throws(Problem) -> Reply) {
         if let response = responder.answer(call, make) { call.client.reply(response) }
     }
@@ -32,9 +32,9 @@ struct PendingReply: Sendable {
 
     func fail(_ problem: Problem) { resume { () throws(Problem) in throw problem } }
 
-    /// Runs work on a lane, and sends its answer.
-    func continueOn(_ lane: WorkLanes.Name, _ work: @escaping @Sendable () -> Void) {
-        responder.lanes[lane].async {
+    /// Runs work on a queue, and sends its answer.
+    func continueOn(_ queue: WorkQueues.Name, _ work: @escaping @Sendable () -> Void) {
+        responder.queues[queue].async {
             work()
             call.context.flush()
         }
@@ -43,7 +43,7 @@ struct PendingReply: Sendable {
 
 /// Performs replies. Every answer passes through it, to be counted, compressed and audited.
 final class Responder: Sendable {
-    let lanes = WorkLanes()
+    let queues = WorkQueues()
     let metrics = RequestMetrics()
     let requestLog: RequestLog
     let auditor: Auditor
@@ -140,9 +140,9 @@ final class Responder: Sendable {
             }
         case .wait(let plan):
             if let found = try LongPoll.begin(plan, pending) { return try perform(found, call) }
-        case .lane(let lane, let isBegun, let next):
+        case .queue(let queue, let isBegun, let next):
             let latest = isBegun ? nil : Uptime.now + call.timeLeft
-            pending.continueOn(lane) { [pending] in
+            pending.continueOn(queue) { [pending] in
                 latest.map { .now < $0 } ?? true
                     ? pending.resume(next) : pending.fail(.queuedTooLong)
             }

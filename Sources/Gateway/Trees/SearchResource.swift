@@ -91,7 +91,7 @@ struct SearchResource: Sendable {
         _ call: Call, _ members: @escaping @Sendable (DataTree, ZnodeID, inout JSONWriter) -> Void
     ) throws(Problem) -> Reply {
         try freshness.whenFresh(call, isShort: { true }) {
-            .lane(.walking) { () throws(Problem) in
+            .queue(.walking) { () throws(Problem) in
                 if call.client.hasLeft { throw Problem(.abandoned) }
                 let tree = node.served.view()
                 guard let top = tree.find(call.path) else {

@@ -73,7 +73,7 @@ struct TreesResource: Sendable {
 
     /// `GET /v1/recovery/tree`: what a held node has written since it left the quorum's history.
     func readTreeOfHeldNode(_ call: Call) throws(Problem) -> Reply {
-        .lane(.walking) { () throws(Problem) in
+        .queue(.walking) { () throws(Problem) in
             guard let (tree, common) = node.recovery.heldState else { throw Problem(.noReport) }
             var own: Set<ZnodeID> = []
             if let root = tree.find(.root) {
@@ -200,7 +200,7 @@ struct TreesResource: Sendable {
             }
             throw Problem(.noSpace, "The body cannot be stored: \(error)")
         }
-        return try await runner.lanes.comparing.run { () throws(Problem) in
+        return try await runner.queues.comparing.run { () throws(Problem) in
             let share = past.budget.share(
                 isAdministrator: !isOwners, servedBytes: node.served.view().liveBytes)
             let (tree, top) = try TreeBody.read(

@@ -21,7 +21,7 @@ struct OutcomesResource: Sendable {
     func replayIfDuplicate(_ call: Call) -> Reply? {
         guard let key = call.key, case .used(let record) = state(of: key) else { return nil }
         call.isKeyChecked.store(true, ordering: .relaxed)
-        return replayOnLane(record, call)
+        return replayOnQueue(record, call)
     }
 
     /// Delays the refusal of a request with a key until it is certain that the key is unused. An
@@ -38,7 +38,7 @@ struct OutcomesResource: Sendable {
             switch state(of: key) {
             case .unused: throw problem
             case .lost: throw Problem(.slotLost)
-            case .used(let record): return replayOnLane(record, call)
+            case .used(let record): return replayOnQueue(record, call)
             }
         }
     }
@@ -56,8 +56,8 @@ struct OutcomesResource: Sendable {
     }
 
     /// The fingerprint of a long body takes long.
-    private func replayOnLane(_ record: IdempotencyKey.Use, _ call: Call) -> Reply {
-        .lane(.parsing, isBegun: true) { () throws(Problem) in try replay(record, call) }
+    private func replayOnQueue(_ record: IdempotencyKey.Use, _ call: Call) -> Reply {
+        .queue(.parsing, isBegun: true) { () throws(Problem) in try replay(record, call) }
     }
 
     /// Repeats the answer that the first copy of a request has got.

@@ -90,7 +90,7 @@ struct ZnodeWrites: Sendable {
     private func deleteIfFitsTransaction(
         _ write: Write, _ call: Call, isCurrent: Bool = false
     ) -> Reply {
-        .lane(.reading, isBegun: isCurrent) { () throws(Problem) in
+        .queue(.reading, isBegun: isCurrent) { () throws(Problem) in
             let compiler = RequestCompiler(
                 tree: node.served.view(), leaderTakesGuards: true,
                 extraBytes: call.context.agreedExtraBytes, for: call.caller)

@@ -20,7 +20,7 @@ final class NodeLoop: NodeHost {
     private let onFailure: (String) -> Void
     /// An empty buffer. It is swapped with the mailbox's buffer, so that both buffers are used
     /// repeatedly.
-    private var spareJobs: [Lanes.Job] = []
+    private var spareJobs: [NodeThreads.Job] = []
     /// Nil outside `runPostedBatch`.
     private var isBatchEndDue: Bool?
     private var timer: Scheduled<Void>?
@@ -59,7 +59,7 @@ final class NodeLoop: NodeHost {
             addresses, settings, on: shared.eventLoop, logger: logger, fail: onFailure)
         core = Core(
             opened: opened, settings: settings,
-            environment: Core.Environment(lanes: shared, links: links, host: self, logger: logger),
+            environment: Core.Environment(threads: shared, links: links, host: self, logger: logger),
             log: log, history: history, random: SystemRandomNumberGenerator())
     }
 

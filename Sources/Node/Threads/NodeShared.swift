@@ -2,17 +2,18 @@ import Dispatch
 import NIOCore
 import NodeCore
 import PeerTransport
+import Storage
 import Synchronization
 import Zab
 
 /// What the replica's thread shares with all other threads.
-final class NodeShared: Lanes {
+final class NodeShared: NodeThreads {
 
     let eventLoop: any EventLoop
     /// Nil until the node is ready. Until then, jobs wait. Nil again after the node has stopped, so
     /// that waiting jobs do not keep the data directory open and locked.
     let loop: NIOLoopBoundBox<NodeLoop?>
-    let mailbox = Mailbox<Lanes.Job>()
+    let mailbox = Mailbox<NodeThreads.Job>()
     let waits: WaitService
     let endedSessions = EndedSessions()
     let batchListener = BatchListener()
@@ -26,11 +27,11 @@ final class NodeShared: Lanes {
     var now: Milliseconds { monotonicMillis() }
     var wallClock: Duration { WallClock.now }
 
-    func makeLane(_ name: LaneName) -> any Lane {
+    func makeQueue(_ name: QueueName) -> any WorkQueue {
         DispatchQueue(label: "aviary.\(name)", qos: .utility)
     }
 
-    func post(_ job: @escaping Lanes.Job) {
+    func post(_ job: @escaping NodeThreads.Job) {
         guard mailbox.put(job) else { return }
         eventLoop.execute { [loop] in loop.value?.runPostedBatch() }
     }

@@ -14,8 +14,8 @@ extension Core {
         case .readLog(let zxid, let learner):
             guard let history = replica?.peer.state.history else { return }
             storage.readLog(after: zxid, through: min(history.durable, history.lastCommitted)) {
-                [lanes] proposals in
-                lanes.post { $0.step(.logRead(proposals, for: learner)) }
+                [threads] proposals in
+                threads.post { $0.step(.logRead(proposals, for: learner)) }
             }
         case .saveAcceptedEpoch(let epoch):
             performSlowDiskOperation("the accepted epoch cannot be saved") {
@@ -112,8 +112,8 @@ extension Core {
         var isDrained = false
         performDiskOperation("the log cannot be written") { () throws(StorageError) in
             storage.flushAppends()
-            isDrained = try storage.log.drain { [lanes] in
-                lanes.post { core in
+            isDrained = try storage.log.drain { [threads] in
+                threads.post { core in
                     if core.participation.isActive { core.step(.drained) }
                 }
             }
@@ -159,8 +159,8 @@ extension Core {
         storage.installReceivedState(
             bytes: bytes, digest: digest.map { SnapshotDigest(zxid: zxid, digest: $0) }, ends,
             losesTransactions: losesTransactions
-        ) { [lanes] result in
-            lanes.post { core in
+        ) { [threads] result in
+            threads.post { core in
                 switch result {
                 case .success: core.step(.snapshotInstalled)
                 case .failure(let error):

@@ -8,22 +8,22 @@ import ZnodeTree
 // If the files of a running node are deleted, its memory may have the only copy of the state. So
 // the node leaves the ensemble, writes that state to new files, and restarts with them.
 extension Core {
-    /// Looks at the files twice a second, on a lane, so that a write costs nothing more. Only a
+    /// Looks at the files twice a second, on a queue, so that a write costs nothing more. Only a
     /// finding that lasts counts.
-    func watchFiles(on lane: any Lane, wereMissing: Bool = false) {
+    func watchFiles(on queue: any WorkQueue, wereMissing: Bool = false) {
         guard participation.isActive else { return }
         // Before its first leader, a node may know already that files are missing.
         let isDue = statusBuilder.hasServed
-        lane.run(after: 500) { [lanes, directory = storage.directory] in
+        queue.run(after: 500) { [threads, directory = storage.directory] in
             let result = Result { () throws(StorageError) in
                 if isDue { try directory.checkFilesRemain() }
             }
-            lanes.post { core in
+            threads.post { core in
                 // The log and the snapshots report a disk that fails.
                 guard case .failure(let error) = result, case .lostFiles = error else {
-                    return core.watchFiles(on: lane)
+                    return core.watchFiles(on: queue)
                 }
-                guard wereMissing else { return core.watchFiles(on: lane, wereMissing: true) }
+                guard wereMissing else { return core.watchFiles(on: queue, wereMissing: true) }
                 core.storageFailed(error, "the files of this node are gone")
             }
         }
@@ -41,7 +41,7 @@ extension Core {
             ends: known.history.ends.list, epochs: (storage.epochs.accepted, storage.epochs.current)
         )
         let (directory, hasLines, now) = (storage.directory, settings.own == nil, wallClock)
-        storage.snapshots.lane.run { [logger, recoveryCoordinator] in
+        storage.snapshots.queue.run { [logger, recoveryCoordinator] in
             do throws(StorageError) {
                 try directory.rewrite(state, as: known.id, now: now) {
                     markers throws(StorageError) in

@@ -1,6 +1,7 @@
 package import Jute
 import Logging
 import Replica
+import Storage
 package import Zab
 import ZnodeTree
 
@@ -125,7 +126,7 @@ extension Core {
     /// Checks whether the state that this leader sends is damaged in memory. The learner would
     /// refuse such a state. So this node restarts, because its disk has the right state.
     private func checkForCorruption(of view: DataTree) {
-        lanes.makeLane(.memoryCheck).run { [recoveryCoordinator] in
+        threads.makeQueue(.memoryCheck).run { [recoveryCoordinator] in
             if view.recomputedDigest() == view.digest { return }
             recoveryCoordinator.warn(
                 "the state in memory is damaged: restarting with the state on the disk")

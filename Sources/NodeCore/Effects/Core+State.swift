@@ -4,7 +4,7 @@ package import Zab
 package import ZnodeTree
 
 extension Core: ReplicaEnvironment {
-    package var wallClock: Int64 { lanes.wallClock.milliseconds }
+    package var wallClock: Int64 { threads.wallClock.milliseconds }
 
     package func applied(_ result: TxnResult) {
         expectWork(microseconds: 5 * result.changes.count)
@@ -80,7 +80,7 @@ extension Core: ReplicaEnvironment {
         diskMark = mark
         NodeAnnouncer(
             ownPath: SystemPath.node(settings.id), record: SystemPath.member(settings.id),
-            data: settings.announcement, mark: mark, link: replica.link, core: link, lanes: lanes
+            data: settings.announcement, mark: mark, link: replica.link, core: link, threads: threads
         ).announce(session)
     }
 }

@@ -5,7 +5,7 @@ import Synchronization
 import Zab
 import ZnodeTree
 
-/// Writes snapshots, and removes old logs, snapshots and history, on a separate lane.
+/// Writes snapshots, and removes old logs, snapshots and history, on a separate queue.
 final class SnapshotManager: Sendable {
     private struct State {
         var isWriting = false
@@ -16,24 +16,24 @@ final class SnapshotManager: Sendable {
         var damagedViews = 0
     }
 
-    let lane: any Lane
-    private let lanes: any Lanes
+    let queue: any WorkQueue
+    private let threads: any NodeThreads
     private let directory: DataDirectory
-    private let history: any HistoryLane
+    private let history: any HistoryThread
     private let retention: RetentionPolicy
     private let logger: Logger
     private let state = Mutex(State())
 
     init(
-        directory: DataDirectory, history: any HistoryLane, retention: RetentionPolicy,
-        lanes: any Lanes, logger: Logger
+        directory: DataDirectory, history: any HistoryThread, retention: RetentionPolicy,
+        threads: any NodeThreads, logger: Logger
     ) {
         self.directory = directory
         self.history = history
         self.retention = retention
         self.logger = logger
-        self.lanes = lanes
-        lane = lanes.makeLane(.snapshot)
+        self.threads = threads
+        queue = threads.makeQueue(.snapshot)
     }
 
     /// Whether a snapshot is being written. A second snapshot at the same time would only make both
@@ -58,7 +58,7 @@ final class SnapshotManager: Sendable {
         then complete: SnapshotCompletion?
     ) {
         state.withLock { $0.isWriting = true }
-        lane.run { [self] in
+        queue.run { [self] in
             let outcome: SnapshotOutcome
             var lackedSpace = false
             do throws(StorageError) {
@@ -125,7 +125,7 @@ final class SnapshotManager: Sendable {
     }
 
     /// The last way to free space for a snapshot or a leader's state, unless purging is off. Called
-    /// on `lane`.
+    /// on `queue`.
     ///
     /// - Returns: Whether history was removed.
     @discardableResult
@@ -133,7 +133,7 @@ final class SnapshotManager: Sendable {
         guard retention.interval != nil else { return false }
         // The log and the history grow while the snapshot is written.
         let spare = bytes / 8 + (directory.space?.marginBytes ?? 0)
-        guard history.freeSpace(for: bytes, spare: spare, now: lanes.wallClock) else {
+        guard history.freeSpace(for: bytes, spare: spare, now: threads.wallClock) else {
             return false
         }
         logger.warning("removed the history up to \(history.floor) to make room for a snapshot")
@@ -159,7 +159,7 @@ final class SnapshotManager: Sendable {
         logger.info("wrote \(name.fileName)")
     }
 
-    /// Removes old logs, snapshots and history. Called on `lane`.
+    /// Removes old logs, snapshots and history. Called on `queue`.
     ///
     /// - Parameter awaited: Transactions after this one must still be sent to other servers, so the
     ///   log keeps them, unless the disk is nearly full. Otherwise one slow server could stop all
@@ -170,7 +170,9 @@ final class SnapshotManager: Sendable {
         if isShort { removeSetAsideFiles() }
         if let interval = retention.interval,
             isShort
-                || state.withLock({ $0.purges.isDue(after: interval.milliseconds, now: lanes.now) })
+                || state.withLock({
+                    $0.purges.isDue(after: interval.milliseconds, now: threads.now)
+                })
         {
             let policy = isShort ? retention.forLowSpace(keeping: 2) : retention
             // The second snapshot is needed only if the newest gets damaged. Writes matter more. But
@@ -179,10 +181,10 @@ final class SnapshotManager: Sendable {
                 keepOneSnapshot(awaited: awaited)
             }
         }
-        history.purge(now: lanes.wallClock)
+        history.purge(now: threads.wallClock)
     }
 
-    /// Carries out a `ReclaimPlan`, unless purging is off. Called on `lane`.
+    /// Carries out a `ReclaimPlan`, unless purging is off. Called on `queue`.
     ///
     /// - Parameters:
     ///   - freeBytes: How much should be free.
@@ -200,7 +202,7 @@ final class SnapshotManager: Sendable {
         do throws(StorageError) {
             var stock = ReclaimPlan.Stock(
                 oldFileBytes: try directory.purger.removableBytes(
-                    of: kinds, policy, awaited: awaited, now: lanes.wallClock),
+                    of: kinds, policy, awaited: awaited, now: threads.wallClock),
                 longLogBytes: kinds.contains(.log) ? longLogBytes : 0,
                 historyBytes: hasHistory
                     ? try history.reclaimableBytes(keeping: ReclaimPlan.keptHistoryBytes) : 0)
@@ -215,12 +217,12 @@ final class SnapshotManager: Sendable {
             }
             reclaimed.reclaimableBytes = plan.reclaimableBytes
             if plan.historyBytes > 0,
-                try history.shorten(by: plan.historyBytes, now: lanes.wallClock)
+                try history.shorten(by: plan.historyBytes, now: threads.wallClock)
             {
                 reclaimed.hasRemovedFiles = true
                 logger.notice("removed the history up to \(history.floor) to make room for backups")
             }
-            if plan.takesSnapshot { lanes.post { $0.shortenLogForBackups() } }
+            if plan.takesSnapshot { threads.post { $0.shortenLogForBackups() } }
         } catch {
             logger.error("old files cannot be removed to make room for backups: \(error)")
         }
@@ -245,7 +247,7 @@ final class SnapshotManager: Sendable {
         }
     }
 
-    /// Removes the files that automatic repairs have set aside. Called on `lane`.
+    /// Removes the files that automatic repairs have set aside. Called on `queue`.
     func removeSetAsideFiles() {
         do throws(StorageError) {
             try directory.purger.removeRepairDetachments(
@@ -255,7 +257,7 @@ final class SnapshotManager: Sendable {
         }
     }
 
-    /// Whether it would free much space to purge the newest log. Called on `lane`.
+    /// Whether it would free much space to purge the newest log. Called on `queue`.
     var isNewestLogLong: Bool {
         guard retention.interval != nil else { return false }
         return queryDiskSpace { _ throws(StorageError) in try directory.purger.newestLogBytes() }
@@ -263,17 +265,17 @@ final class SnapshotManager: Sendable {
             > 256 << 10
     }
 
-    /// Called on `lane` while the node is out of the ensemble because its disk is full. The node's
+    /// Called on `queue` while the node is out of the ensemble because its disk is full. The node's
     /// own old files must not keep it out.
     func freeSpaceToRejoin(logAfterSnapshot bytes: Int) {
         removeSetAsideFiles()
         removeAllOldFiles(forLeadersState: false)
-        history.purge(now: lanes.wallClock)
+        history.purge(now: threads.wallClock)
         directory.space?.recordLogAfterSnapshot(bytes: bytes)
     }
 
     /// Removes the files of earlier repairs. Unless purging is off, also removes all snapshots except
-    /// the newest. Called on `lane` when the node leaves the ensemble because its disk is full.
+    /// the newest. Called on `queue` when the node leaves the ensemble because its disk is full.
     func removeAllOldFiles(forLeadersState: Bool) {
         do throws(StorageError) {
             try directory.purger.removeEarlierDetachments(forLeadersState: forLeadersState)
@@ -309,7 +311,7 @@ final class SnapshotManager: Sendable {
     {
         do throws(StorageError) {
             let removed = try directory.purger.purge(
-                policy, awaited: awaited, freesAtOnce: freesAtOnce, now: lanes.wallClock)
+                policy, awaited: awaited, freesAtOnce: freesAtOnce, now: threads.wallClock)
             if !removed.isEmpty { logger.info("purged \(removed.joined(separator: ", "))") }
             return !removed.isEmpty
         } catch {

@@ -19,7 +19,7 @@ extension Core {
         guard let replica, participation.isActive, replica.status.isSynchronized else {
             return complete(ReclaimResult())
         }
-        storage.snapshots.lane.run {
+        storage.snapshots.queue.run {
             [snapshots = storage.snapshots, longLogBytes, awaited = replica.peer.oldestAwaited] in
             complete(
                 snapshots.reclaim(

@@ -12,7 +12,7 @@ final class SpaceManager {
     /// Nil if no disk space is reserved.
     private let watch: SpaceMonitor?
     private let storage: NodeStorage
-    private let lanes: any Lanes
+    private let threads: any NodeThreads
     private let logger: Logger
     private let fragmentedBytes: @Sendable () -> Int
     /// Limits how often the allocator is asked, because it locks all its arenas to answer.
@@ -20,11 +20,12 @@ final class SpaceManager {
     private var keyReserve: KeyReserve = KeyReserve()
     private var keyWarnings: Throttle = Throttle()
 
-    init(_ settings: NodeSettings, _ storage: NodeStorage, lanes: any Lanes, logger: Logger) {
+    init(_ settings: NodeSettings, _ storage: NodeStorage, threads: any NodeThreads, logger: Logger)
+    {
         policy = SpacePolicy(settings.id, of: settings.ensemble.quorum, memory: settings.memory)
-        watch = storage.directory.space.map { SpaceMonitor($0, lanes, logger: logger) }
+        watch = storage.directory.space.map { SpaceMonitor($0, threads, logger: logger) }
         self.storage = storage
-        self.lanes = lanes
+        self.threads = threads
         self.logger = logger
         fragmentedBytes = settings.fragmentedBytes
     }
@@ -50,8 +51,8 @@ final class SpaceManager {
         guard level != .unused, WriteAdmission.needsSpace(write, of: caller) else { return false }
         let name =
             caller.identities.author ?? caller.identities.first { $0.scheme == "ip" }?.id ?? ""
-        if keyReserve.admitsKey(of: name, at: level, now: lanes.now) { return false }
-        if keyWarnings.isDue(after: 600_000, now: lanes.now) {
+        if keyReserve.admitsKey(of: name, at: level, now: threads.now) { return false }
+        if keyWarnings.isDue(after: 600_000, now: threads.now) {
             logger.warning(
                 "idempotency keys have used their share of the memory: each client gets only a few more, and \(name.printable) gets 429, until old keys expire"
             )
@@ -71,7 +72,7 @@ final class SpaceManager {
     func stop() { watch?.stop() }
 
     func didLeaveEnsemble(needing bytes: Int) {
-        policy.didLeaveEnsemble(now: lanes.now)
+        policy.didLeaveEnsemble(now: threads.now)
         watch?.space.reserve(forDeleting: 0)
         watch?.space.keepFree(forSnapshot: 0)
         watch?.didLeaveEnsemble(needing: bytes)
@@ -120,15 +121,15 @@ final class SpaceManager {
             storage.directory.lacksIdentity && replica.peer.state.integrity != .trusted
         let snapshots = storage.snapshots
         for remedy in policy.remedies(
-            for: found, participation, isMismatched: isMismatched, now: lanes.now)
+            for: found, participation, isMismatched: isMismatched, now: threads.now)
         {
             switch remedy {
             case .removeAllOldFiles:
                 let bytes = replica.bytesSinceSnapshot
-                snapshots.lane.run { snapshots.freeSpaceToRejoin(logAfterSnapshot: bytes) }
+                snapshots.queue.run { snapshots.freeSpaceToRejoin(logAfterSnapshot: bytes) }
             case .shortenLog:
                 let awaited = replica.peer.oldestAwaited
-                snapshots.lane.run { snapshots.purge(awaited: awaited) }
+                snapshots.queue.run { snapshots.purge(awaited: awaited) }
                 let isSaved = snapshots.lastSaved == replica.served.read { $0.lastApplied }
                 if isSaved { forceLogRoll() } else { replica.requestSnapshot() }
             case .comeBack:
@@ -142,9 +143,9 @@ final class SpaceManager {
     /// never send one, because their writes are refused. So the node sends an empty write. If that
     /// fails, the next remedy sends another one.
     private func forceLogRoll() {
-        storage.snapshots.lane.run { [lanes, snapshots = storage.snapshots] in
+        storage.snapshots.queue.run { [threads, snapshots = storage.snapshots] in
             guard snapshots.isNewestLogLong else { return }
-            lanes.post { $0.submit(.barrier, Caller(identities: []), timeout: 5_000) { _ in } }
+            threads.post { $0.submit(.barrier, Caller(identities: []), timeout: 5_000) { _ in } }
         }
     }
 }

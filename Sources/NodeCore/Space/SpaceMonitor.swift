@@ -2,7 +2,7 @@ import Logging
 import Storage
 import Synchronization
 
-/// Measures the free space of the disk four times a second. It has a separate lane, so that a disk
+/// Measures the free space of the disk four times a second. It has a separate queue, so that a disk
 /// that hangs does not block anything else.
 final class SpaceMonitor: Sendable {
     struct Measurement {
@@ -22,28 +22,28 @@ final class SpaceMonitor: Sendable {
 
     let space: DiskSpaceTracker
     private let logger: Logger
-    private let lanes: any Lanes
-    private let lane: any Lane
+    private let threads: any NodeThreads
+    private let queue: any WorkQueue
     private let state = Mutex(State())
 
-    init(_ space: DiskSpaceTracker, _ lanes: any Lanes, logger: Logger) {
+    init(_ space: DiskSpaceTracker, _ threads: any NodeThreads, logger: Logger) {
         self.space = space
-        self.lanes = lanes
+        self.threads = threads
         self.logger = logger
-        lane = lanes.makeLane(.space)
+        queue = threads.makeQueue(.space)
     }
 
     /// Returns after the first check, so that the node's first write already sees its result.
     func startPolling() {
         if state.withLock({ $0.isStopped }) { return }
         checkDiskSpace()
-        lane.run(after: 250) { [weak self] in self?.startPolling() }
+        queue.run(after: 250) { [weak self] in self?.startPolling() }
     }
 
     /// Stops the checks. Returns when the last check has ended.
     func stop() {
         state.withLock { $0.isStopped = true }
-        lane.drain()
+        queue.drain()
     }
 
     /// - Parameter bytes: The size of a leader's state that did not fit on the disk; otherwise 0.
@@ -59,7 +59,7 @@ final class SpaceMonitor: Sendable {
             } else if !found.isLow {
                 return
             }
-            lanes.post { [found] in $0.handleSpaceMeasurement(found) }
+            threads.post { [found] in $0.handleSpaceMeasurement(found) }
         } catch {
             let hadFailed = state.withLock { exchange(&$0.hasFailed, with: true) }
             if !hadFailed { logger.error("cannot determine the free space of the disk: \(error)") }

@@ -83,7 +83,7 @@ extension Core {
     package func purgeOldFiles() {
         guard participation.isActive else { return }
         let awaited: Zxid? = replica?.peer.oldestAwaited
-        storage.snapshots.lane.run { [snapshots = storage.snapshots] in
+        storage.snapshots.queue.run { [snapshots = storage.snapshots] in
             snapshots.purge(awaited: awaited)
         }
     }

@@ -22,7 +22,7 @@ final class WriteQueue {
         var proceed: (_ hasSpace: Bool) -> Void
     }
 
-    private let history: any HistoryLane
+    private let history: any HistoryThread
     private var small = Deque<Waiting>()
     private var large = Deque<Waiting>()
     private let underWay = BytesInFlight()
@@ -33,7 +33,7 @@ final class WriteQueue {
     private static let maxBytes = 8 << 20
     private static let maxBytesWhileSlow: Int = 1 << 20
 
-    init(_ history: any HistoryLane) { self.history = history }
+    init(_ history: any HistoryThread) { self.history = history }
 
     private var hasSpace: Bool {
         let isSlow = underWay.isSlow.load(ordering: .relaxed)

@@ -6,10 +6,10 @@ package import ZnodeTree
 /// the node's thread busy for a second, and thousands of sessions may end at the same time. So the
 /// leader closes only some of them at a time, and the thread does other work in between.
 ///
-/// Small sessions have their own lane. Otherwise the lock of a dead client would not be free until
+/// Small sessions have their own queue. Otherwise the lock of a dead client would not be free until
 /// all large sessions before it are closed.
 package struct SessionClosingQueue {
-    private struct Lane {
+    private struct Queue {
         var waiting: Deque<RequestPreparer.Input> = []
         /// How many more ephemerals may be deleted before the next `refillBudget`; negative after a
         /// session with many ephemerals was closed.
@@ -25,16 +25,16 @@ package struct SessionClosingQueue {
 
     private static let maxEphemeralsOfSmall = 10
 
-    private var small: Lane
-    private var large: Lane
+    private var small: Queue
+    private var large: Queue
     private var sessions: Set<SessionID> = []
     private let ephemeralsAtOnce: Int
 
-    /// - Parameter ephemeralsAtOnce: How many ephemerals each lane may delete between two calls of
+    /// - Parameter ephemeralsAtOnce: How many ephemerals each queue may delete between two calls of
     ///   `refillBudget`.
     package init(ephemeralsAtOnce: Int) {
         self.ephemeralsAtOnce = ephemeralsAtOnce
-        small = Lane(capacity: ephemeralsAtOnce)
+        small = Queue(capacity: ephemeralsAtOnce)
         large = small
     }
 

@@ -4,7 +4,7 @@ import NodeCore
 import ZnodeTree
 
 /// A history that keeps nothing, because `HistoryChecker` checks the changes. It can fall behind.
-final class SimulatedHistory: HistoryLane, @unchecked Sendable {
+final class SimulatedHistory: HistoryThread, @unchecked Sendable {
     private unowned let environment: NodeSimulation
     private(set) var last = Zxid.zero
     var behindUntil: Int64 = 0

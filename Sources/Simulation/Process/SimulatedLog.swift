@@ -4,7 +4,7 @@ import Storage
 
 /// The log thread, in virtual time. It writes a batch, and syncs it a little later. If the process
 /// ends before the sync, the batch is in the operating system's memory, but not on the disk.
-final class SimulatedLog: LogLane, @unchecked Sendable {
+final class SimulatedLog: LogThread, @unchecked Sendable {
     private enum Job {
         case write([Proposal], Generation)
         case sync([Proposal], Generation)
@@ -84,7 +84,7 @@ final class SimulatedLog: LogLane, @unchecked Sendable {
         return failure == nil
     }
 
-    // MARK: LogLane
+    // MARK: LogThread
 
     func append(_ records: [Proposal], generation: Generation) {
         if case .write(let earlier, generation)? = jobs.last {

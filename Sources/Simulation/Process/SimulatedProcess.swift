@@ -28,7 +28,7 @@ final class SimulatedProcess {
         core = Core(
             opened: opened, settings: settings,
             environment: Core.Environment(
-                lanes: threads, links: node.links, host: threads, logger: logger),
+                threads: threads, links: node.links, host: threads, logger: logger),
             log: log, history: history,
             random: SeededGenerator(seed: node.environment.random.next()),
             interceptor: interceptor)

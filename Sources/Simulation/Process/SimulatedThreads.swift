@@ -7,15 +7,15 @@ import ZnodeTree
 /// The threads and timers of one process, in virtual time.
 ///
 /// `@unchecked Sendable` is correct in this folder, because a simulation runs on a single thread.
-final class SimulatedThreads: Lanes, NodeHost, @unchecked Sendable {
+final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
     private unowned let node: SimulatedNode
     private var environment: NodeSimulation { node.environment }
-    private var posted: [Lanes.Job] = []
+    private var posted: [NodeThreads.Job] = []
     /// The work that waits for its time. It is kept here, so that it ends with the process.
     private var planned: [Int: () -> Void] = [:]
     private var lastPlan = 0
     private var alarm = 0
-    private var queues: [LaneName: [() -> Void]] = [:]
+    private var queues: [QueueName: [() -> Void]] = [:]
     private var isBatchOpen = false
 
     init(of node: SimulatedNode) { self.node = node }
@@ -36,20 +36,20 @@ final class SimulatedThreads: Lanes, NodeHost, @unchecked Sendable {
         }
     }
 
-    // MARK: Lanes
+    // MARK: NodeThreads
 
     var now: Milliseconds { environment.now }
     var wallClock: Duration { .milliseconds(environment.wallClock) }
 
-    func post(_ job: @escaping Lanes.Job) {
+    func post(_ job: @escaping NodeThreads.Job) {
         posted.append(job)
         if posted.count == 1 { schedule(after: 0) { self.runPostedJobs() } }
     }
 
-    func makeLane(_ name: LaneName) -> any Lane { Queue(name: name, threads: self) }
+    func makeQueue(_ name: QueueName) -> any WorkQueue { Queue(name: name, threads: self) }
 
-    private struct Queue: Lane {
-        let name: LaneName
+    private struct Queue: WorkQueue {
+        let name: QueueName
         let threads: SimulatedThreads
 
         func run(after delay: Milliseconds, _ work: @escaping @Sendable () -> Void) {

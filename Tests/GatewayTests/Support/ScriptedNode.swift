@@ -47,7 +47,7 @@ final class ScriptedNode: NodeInterface {
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             recovery = RecoveryCoordinator(
                 try DataDirectory(.init(dataDirectory: "/data"), on: disk),
-                statusPublisher: StatusPublisher(Timing()), lanes: NoLanes(),
+                statusPublisher: StatusPublisher(Timing()), threads: NoThreads(),
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         } catch {
             preconditionFailure("a disk in memory fails only when it is told to: \(error)")
@@ -117,11 +117,11 @@ final class ScriptedNode: NodeInterface {
     }
 }
 
-private final class NoLanes: Lanes {
+private final class NoThreads: NodeThreads {
     let now: Milliseconds = 0
     let wallClock = Duration.zero
-    func makeLane(_ name: LaneName) -> any Lane { DispatchQueue.global() }
-    func post(_ job: @escaping Lanes.Job) {}
+    func makeQueue(_ name: QueueName) -> any WorkQueue { DispatchQueue.global() }
+    func post(_ job: @escaping NodeThreads.Job) {}
 }
 
 extension Gateway {

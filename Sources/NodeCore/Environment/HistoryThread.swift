@@ -4,7 +4,7 @@ package import Storage
 package import ZnodeTree
 
 /// The thread that writes the history, real or simulated. `ChangeHistory` describes the methods.
-package protocol HistoryLane: AnyObject, Sendable {
+package protocol HistoryThread: AnyObject, Sendable {
     var backlog: ChangeHistory.Backlog { get }
     var isFull: Bool { get }
     var floor: Zxid { get }
@@ -19,4 +19,4 @@ package protocol HistoryLane: AnyObject, Sendable {
     func close()
 }
 
-extension ChangeHistory: HistoryLane {}
+extension ChangeHistory: HistoryThread {}

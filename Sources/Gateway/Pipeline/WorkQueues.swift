@@ -1,7 +1,7 @@
 import Dispatch
 
 /// The queues for work that is too long for the HTTP threads and the replica's thread.
-final class WorkLanes: Sendable {
+final class WorkQueues: Sendable {
     enum Name { case parsing, reading, walking, editing, comparing }
 
     /// Begins requests whose URLs have long queries, one at a time.

@@ -2,7 +2,7 @@ package import Jute
 package import Storage
 
 /// The log thread, real or simulated. `LogWriter` describes the methods.
-package protocol LogLane: AnyObject, Sendable {
+package protocol LogThread: AnyObject, Sendable {
     var failure: StorageError? { get }
     var counters: LogCounters { get }
     func append(_ records: [Proposal], generation: Generation)
@@ -16,4 +16,4 @@ package protocol LogLane: AnyObject, Sendable {
     func stop()
 }
 
-extension LogWriter: LogLane {}
+extension LogWriter: LogThread {}
