@@ -19,7 +19,9 @@ package final class Core {
         package unowned let host: any NodeHost
         package let logger: Logger
 
-        package init(threads: any NodeThreads, links: any PeerLinks, host: any NodeHost, logger: Logger) {
+        package init(
+            threads: any NodeThreads, links: any PeerLinks, host: any NodeHost, logger: Logger
+        ) {
             self.threads = threads
             self.links = links
             self.logger = logger
@@ -53,8 +55,8 @@ package final class Core {
     var knownServers: KnownServers
     /// See `OpenedNode.hasOutdatedMembers`.
     var hasOutdatedMembers: Bool
-    /// As on the disk; see `PeerState.hasZooKeeperHistory`.
-    var hasZooKeeperHistory: Bool
+    /// As on the disk; see `PeerState.hasZooKeeperLog`.
+    var hasZooKeeperLog: Bool
     /// Why the node is held when it starts; nil if it is not held.
     private let initialHold: HoldReason?
     private var replicaTimer: ReplicaTimer
@@ -92,7 +94,7 @@ package final class Core {
         digests = DigestLog(exactAfter: opened.exactAfter)
         initialHold = opened.hold
         hasOutdatedMembers = opened.hasOutdatedMembers
-        hasZooKeeperHistory = opened.peer.state.hasZooKeeperHistory
+        hasZooKeeperLog = opened.peer.state.hasZooKeeperLog
         space = SpaceManager(settings, storage, threads: threads, logger: logger)
         writeQueue = WriteQueue(history)
         operatorLog = OperatorLog(logger, initializePath: opened.directory.markers.initialize.path)

@@ -42,7 +42,7 @@ package struct NodeSettings: Sendable {
     /// `PeerState.maxLostTransactions` for the default.
     package var maxLostTransactions: Int?
     /// How many transactions are kept in memory, for learners that are a little behind.
-    package var recentHistory = RecentLog.Limits()
+    package var recentLog = RecentLog.Limits()
     /// If a sync of the log takes longer than this, it causes an alarm
     /// (`fsync.warningthresholdms`).
     package var slowSync = Duration.seconds(1)

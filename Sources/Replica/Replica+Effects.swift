@@ -130,7 +130,7 @@ extension Replica {
         // state would replace it there.
         guard snapshots.isDue, incoming?.staged == nil, !environment.isSavingSnapshot,
             case (var tree, let ends)? = snapshots.takeStateToSave(
-                served, peer.state.history, using: &random)
+                served, peer.state.log, using: &random)
         else { return }
         if !status.isSynchronized {
             tree = snapshots.withMembersOfDisk(tree, time: environment.wallClock)

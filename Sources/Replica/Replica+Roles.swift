@@ -16,7 +16,7 @@ extension Replica {
                 served.write { consensus.setConfig(in: &$0, time: environment.wallClock) }
             }
             resolveLostWrites(status, now)
-            ownership.leaderChanged(after: peer.state.history.lastLogged)
+            ownership.leaderChanged(after: peer.state.log.lastLogged)
             if status.role == .leading { beginLeading(now) } else { used.reportAllAgain() }
             releaseAppliedReads()
             openGatewaySession(now)

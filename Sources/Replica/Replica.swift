@@ -103,7 +103,7 @@ package final class Replica {
     ///
     /// - Parameters:
     ///   - peer: The protocol. It is not started yet.
-    ///   - served: The state up to `peer.state.history.lastCommitted`.
+    ///   - served: The state up to `peer.state.log.lastCommitted`.
     ///   - options: The options from the configuration.
     ///   - environment: Sockets and disk. Must outlive the replica.
     ///   - random: The source of random numbers, real or seeded.
@@ -266,7 +266,7 @@ extension Replica {
         guard status.isSynchronized else { return }
         try invariant(incoming == nil, "a synchronized node receives no state")
         try invariant(
-            served.read { $0.lastApplied } == peer.state.history.lastCommitted,
+            served.read { $0.lastApplied } == peer.state.log.lastCommitted,
             "a synchronized node serves all that it has committed")
     }
 }

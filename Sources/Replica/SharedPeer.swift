@@ -44,10 +44,10 @@ final class SharedPeer {
     /// no transaction after the snapshot is applied, because the node does not know which of them
     /// are committed.
     func loadLoggedLineage(from served: ServedTree) {
-        guard served.lineage == nil, peer.state.history.hasUncommitted else { return }
+        guard served.lineage == nil, peer.state.log.hasUncommitted else { return }
         var tree = served.view()
         do throws(JuteError) {
-            for proposal in peer.state.history.tail {
+            for proposal in peer.state.log.tail {
                 _ = tree.apply(try TxnRecord(payload: proposal.payload))
             }
         } catch {
@@ -57,7 +57,7 @@ final class SharedPeer {
         guard let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) else {
             return
         }
-        setLineage(lineage, isCommitted: stat.mzxid <= peer.state.history.knownCommitted)
+        setLineage(lineage, isCommitted: stat.mzxid <= peer.state.log.knownCommitted)
     }
 
     /// Writes the members that this server knows into `/zookeeper/config`, unless a transaction has

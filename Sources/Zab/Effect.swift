@@ -44,21 +44,21 @@ package enum DiskEffect: Equatable, Sendable {
     case saveAcceptedEpoch(Epoch)
     /// Durable before the next effect.
     case saveCurrentEpoch(Epoch)
-    /// Durable before the next effect. Saves that this server's history up to `through` may be
-    /// incomplete. At every start, the server assumes this loss, until the effect `trustHistory` is
+    /// Durable before the next effect. Saves that this server's log up to `through` may be
+    /// incomplete. At every start, the server assumes this loss, until the effect `trustLog` is
     /// performed.
     case saveLoss(through: Zxid)
-    /// Durable before the next effect. Saves that this server's history can be relied on. A server
-    /// that restarts before this effect is complete must not rely on its history yet, even if an
+    /// Durable before the next effect. Saves that this server's log can be relied on. A server
+    /// that restarts before this effect is complete must not rely on its log yet, even if an
     /// epoch or a leader's state was already saved.
-    case trustHistory
+    case trustLog
     /// Durable before the next effect. Saves the parts of `MembershipState` that the log does not show.
     indirect case saveMembers(committed: Membership, announced: Membership?)
     /// Append to the log. When the proposal is on disk, send `Input.logged` with the same
     /// generation.
     case append(Proposal, generation: Int)
-    /// This server's history in memory may differ from its history on disk. Restart with the
-    /// history on disk, and send nothing before the restart.
+    /// This server's log in memory may differ from its log on disk. Restart with the
+    /// log on disk, and send nothing before the restart.
     case restart(reason: String)
     /// Read some committed transactions from the log files, beginning after the given zxid. Then
     /// send `Input.logRead` with these transactions.
@@ -113,7 +113,7 @@ package enum ReplicaEffect: Equatable, Sendable {
 
 /// What the operator should know.
 package enum Notice: Equatable, Sendable {
-    /// A configured server has the history of another ensemble. Its messages are ignored.
+    /// A configured server has the log of another ensemble. Its messages are ignored.
     case metStranger(PeerID, EnsembleID)
     /// A member of another ensemble has sent a message with this id. Close its election connection,
     /// so that the real member can connect, and tell the operator.

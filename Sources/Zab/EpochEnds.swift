@@ -1,9 +1,9 @@
 package import Jute
 
-/// The end of each epoch in a history, the oldest first.
+/// The end of each epoch in a log, the oldest first.
 ///
-/// The ends show where two histories diverge. Take the newest epoch that both histories contain,
-/// and the last transaction of this epoch in each history. The histories are equal up to the older
+/// The ends show where two logs diverge. Take the newest epoch that both logs contain,
+/// and the last transaction of this epoch in each log. The logs are equal up to the older
 /// of these two transactions. The reason: all transactions of one epoch come from one leader, and a
 /// leader writes its first transaction only after a quorum has all earlier ones.
 package struct EpochEnds: Equatable, Sendable {
@@ -21,12 +21,12 @@ package struct EpochEnds: Equatable, Sendable {
         for end in ends { append(end) }
     }
 
-    /// The end of the oldest remembered epoch; nil if this history is empty.
+    /// The end of the oldest remembered epoch; nil if this log is empty.
     var first: Zxid? { list.first?.last }
-    /// The last transaction of the newest epoch; nil if this history is empty.
+    /// The last transaction of the newest epoch; nil if this log is empty.
     var last: Zxid? { list.last?.last }
 
-    /// Adds the next transaction of the history.
+    /// Adds the next transaction of the log.
     mutating func append(_ proposal: Proposal) {
         let beginning = proposal.zxid.counter == 1 ? Self.checksum(of: proposal) : 0
         append(EpochEnd(last: proposal.zxid, beginning: beginning))
@@ -61,7 +61,7 @@ package struct EpochEnds: Equatable, Sendable {
         }
     }
 
-    /// Removes everything after `zxid`, which is a transaction of this history.
+    /// Removes everything after `zxid`, which is a transaction of this log.
     package mutating func truncate(after zxid: Zxid) {
         guard let last, last > zxid else { return }
         let cut = list.first { $0.last.epoch == zxid.epoch }
@@ -72,9 +72,9 @@ package struct EpochEnds: Equatable, Sendable {
     /// The last transaction before the newest epoch.
     var beforeNewestEpoch: Zxid { list.dropLast().last?.last ?? .zero }
 
-    /// The last transaction that this history and another one share.
+    /// The last transaction that this log and another one share.
     ///
-    /// - Returns: Nil if the two histories have no epoch in common. One of them may have forgotten
+    /// - Returns: Nil if the two logs have no epoch in common. One of them may have forgotten
     ///   the common epochs.
     func lastCommonZxid(with other: EpochEnds) -> Zxid? {
         if list.isEmpty || other.list.isEmpty { return .zero }

@@ -19,6 +19,6 @@ package struct LostTransactions: Equatable, Sendable {
     /// The last transaction that would be lost.
     package var through: Zxid
     package var count: Int
-    /// The end of the leader's history.
+    /// The end of the leader's log.
     package var theirs: Zxid
 }

@@ -17,7 +17,7 @@ extension Peer {
             if poll.highestPromise > state.acceptedEpoch {
                 state.setAcceptedEpoch(poll.highestPromise)
             }
-            state.trustHistory()
+            state.trustLog()
             lookForLeader()
         }
         return emptiness.question != 0 && hasNeverLogged
@@ -25,7 +25,7 @@ extension Peer {
 
     /// Whether this server is certain that its log never had a transaction.
     private var hasNeverLogged: Bool {
-        guard isLooking, state.history.lastLogged == .zero else { return false }
+        guard isLooking, state.log.lastLogged == .zero else { return false }
         return state.integrity == .trusted || state.integrity == .empty
     }
 

@@ -33,7 +33,7 @@ extension Peer {
 
         case .logged(let zxid, let generation):
             guard generation == state.generation else { return }
-            state.history.markDurable(zxid)
+            state.log.markDurable(zxid)
             withLearner { learner, state throws(RoleEnded) in try learner.logged(&state) }
             withLeader { leader, state throws(RoleEnded) in try leader.logged(&state) }
         case .drained:
@@ -103,7 +103,7 @@ extension Peer {
         var isCut = false
         switch outcome {
         case .truncated(let last, reload: false):
-            state.history.truncate(after: last)
+            state.log.truncate(after: last)
             state.updateMembers { $0.truncate(after: last) }
             isCut = true
         case .truncated(_, reload: true):

@@ -3,13 +3,13 @@ package import Jute
 // Each ensemble has a name. With this name, a server recognizes voters that have the data of
 // another ensemble.
 extension Peer {
-    /// Sets the name of the ensemble that this server's history belongs to.
+    /// Sets the name of the ensemble that this server's log belongs to.
     ///
     /// - Parameters:
     ///   - ensemble: The ensemble's name.
     ///   - replaced: Names of earlier ensembles that an administrator has replaced by this
     ///     ensemble.
-    ///   - restoredAt: The zxid with which the last restore began this history.
+    ///   - restoredAt: The zxid with which the last restore began this log.
     ///   - isCommitted: False if the name is only in an uncommitted transaction. Such a name is not
     ///     sent to other servers.
     @export(interface)
@@ -40,14 +40,14 @@ extension Peer {
             // The sender has a committed name, and this server has none. If this server's log has a
             // different, uncommitted name, there are two possible reasons. Perhaps a newer leader
             // of the same ensemble never received this name, and chose another one. The candidate's
-            // history is then ahead of this log. Otherwise, the sender belongs to another ensemble.
-            let theirs = HistoryEnd(epoch: notification.peerEpoch, zxid: notification.zxid)
+            // log is then ahead of this log. Otherwise, the sender belongs to another ensemble.
+            let theirs = LogEnd(epoch: notification.peerEpoch, zxid: notification.zxid)
             guard state.ensembleID == nil || theirs > state.end else { return false }
-            // If this server's log has a different name, this server gives up its history only if
-            // the sender's own history is ahead. A vote shows the sender's history only if the
+            // If this server's log has a different name, this server gives up its log only if
+            // the sender's own log is ahead. A vote shows the sender's log only if the
             // sender votes for itself.
             if state.ensembleID == nil || sender == notification.leader {
-                distrustHistoryOfOtherName()
+                distrustLogOfOtherName()
             }
             return true
         }
@@ -92,26 +92,26 @@ extension Peer {
             && notification.state == .leading && state.isUntriedRestoration(state.end)
     }
 
-    /// Stops relying on this server's history, because it may come from another ensemble.
+    /// Stops relying on this server's log, because it may come from another ensemble.
     ///
     /// Another voter has a committed name. So a quorum has the transaction with this name, and all
     /// earlier transactions. This server has no committed name. It cannot become leader until it
     /// has received a leader's whole state. This decision is not saved. After a restart, this
     /// server compares the names again.
-    private mutating func distrustHistoryOfOtherName() {
+    private mutating func distrustLogOfOtherName() {
         guard isLooking else { return }
         let logged = state.ensembleID
         state.ensembleID = nil
-        guard state.integrity == .trusted, state.history.lastLogged > .zero else { return }
+        guard state.integrity == .trusted, state.log.lastLogged > .zero else { return }
         doubtedName = logged
-        state.distrustHistory(through: state.history.lastLogged)
+        state.distrustLog(through: state.log.lastLogged)
         lookForLeader()
     }
 
     /// Marks the name in this server's log as committed if another voter has sent the same name.
     ///
-    /// Voters send only committed names. Perhaps this server stopped trusting its history earlier,
-    /// because a voter sent another name of the ensemble. Now it trusts its history again.
+    /// Voters send only committed names. Perhaps this server stopped trusting its log earlier,
+    /// because a voter sent another name of the ensemble. Now it trusts its log again.
     private mutating func confirmEnsembleName(_ name: EnsembleID) {
         let isDoubted = isLooking && name == doubtedName
         guard isDoubted || name == state.ensembleID else { return }

@@ -60,36 +60,36 @@ package struct Peer: Sendable {
     ///   - memberships: The members at the last committed transaction, if they can change.
     ///   - clusterName: The setting `cluster.id`.
     ///   - timing: The time limits of the protocol.
-    ///   - history: The content of the server's log. All of it is on disk.
+    ///   - log: What the server has logged. All of it is on disk.
     ///   - acceptedEpoch: The value in the file `acceptedEpoch`.
     ///   - currentEpoch: The value in the file `currentEpoch`.
-    ///   - integrity: Whether `history` can be relied on.
+    ///   - integrity: Whether `log` can be relied on.
     ///   - maxLostTransactions: How many committed transactions this server may discard without an
     ///     administrator's approval; nil for the default.
-    ///   - hasZooKeeperHistory: Whether this server's last leader was ZooKeeper.
+    ///   - hasZooKeeperLog: Whether this server's last leader was ZooKeeper.
     ///   - startNumber: A new random number for each start.
     ///   - now: The time.
     @export(interface)
     package init(
         id: PeerID, ensemble: EnsembleMembers, observers: Set<PeerID> = [],
         memberships: MembershipState? = nil,
-        clusterName: String? = nil, timing: Timing, history: RecentLog,
-        acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: HistoryIntegrity = .trusted,
-        maxLostTransactions: Int? = .max, hasZooKeeperHistory: Bool = false,
+        clusterName: String? = nil, timing: Timing, log: RecentLog,
+        acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: LogIntegrity = .trusted,
+        maxLostTransactions: Int? = .max, hasZooKeeperLog: Bool = false,
         startNumber: UInt64 = 1, now: Milliseconds
     ) {
         lastQuestion = startNumber
         self.observers = observers
         var memberships = memberships
-        for change in history.uncommitted.compactMap(Membership.init(setBy:)) {
+        for change in log.uncommitted.compactMap(Membership.init(setBy:)) {
             memberships?.recordLogged(change)
         }
         state = PeerState(
             id: id, ensemble: memberships?.ensemble ?? ensemble, memberships: memberships,
-            timing: timing, history: history,
+            timing: timing, log: log,
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch, integrity: integrity,
             leaderlessSince: now, now: now, statedMaxLostTransactions: maxLostTransactions)
-        state.hasZooKeeperHistory = hasZooKeeperHistory
+        state.hasZooKeeperLog = hasZooKeeperLog
         state.clusterName = clusterName.map { Array($0.utf8) }
         state.updateHasVote()
     }
@@ -125,7 +125,7 @@ package struct Peer: Sendable {
     }
 
     mutating func start(heldFor hold: HoldReason?) {
-        if state.integrity == .empty, state.isVoter, witnesses.isEmpty { state.trustHistory() }
+        if state.integrity == .empty, state.isVoter, witnesses.isEmpty { state.trustLog() }
         state.hold = hold
         // At the start, the whole log is already on disk.
         logDrained()
@@ -215,8 +215,8 @@ package struct Peer: Sendable {
         // no other server has the leader's uncommitted transactions. If `last` included them, this
         // server could vote for no candidate.
         let isEstablished = withReadOnlyLeader { $0.isEstablished } ?? false
-        let last = isEstablished ? state.history.lastCommitted : state.history.durable
-        state.distrustHistory(through: last)
+        let last = isEstablished ? state.log.lastCommitted : state.log.durable
+        state.distrustLog(through: last)
         state.perform(.saveLoss(through: last))
         withLearner { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         withLeader { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
@@ -247,7 +247,7 @@ package struct Peer: Sendable {
         election.votesOfZooKeeper = state.reachability.votesOfZooKeeper
         election.restored = Set(
             election.candidateStatuses.filter {
-                state.isUntriedRestoration(HistoryEnd(epoch: $1.epoch, zxid: $1.zxid))
+                state.isUntriedRestoration(LogEnd(epoch: $1.epoch, zxid: $1.zxid))
             }.keys)
         step(&election, &state)
         let recipients = election.takeRecipients(state)
@@ -330,7 +330,7 @@ package struct Peer: Sendable {
     private mutating func reportStatus(_ status: Status) {
         checkSafety()
         if status.isSynchronized {
-            (state.hasBeenInLine, state.hasZooKeeperHistory) = (true, !status.isLedByAviary)
+            (state.hasBeenInLine, state.hasZooKeeperLog) = (true, !status.isLedByAviary)
         }
         guard status != reported else { return }
         reported = status
@@ -352,7 +352,7 @@ package struct Peer: Sendable {
     /// successor of its leader, or it looks for a leader.
     mutating func logDrained() {
         guard case .draining = role else { return }
-        state.history.markDurable(state.history.lastLogged)
+        state.log.markDurable(state.log.lastLogged)
         let successor = successor.take()
         if let hold = state.hold {
             role = .held(hold)
@@ -405,7 +405,7 @@ package struct Peer: Sendable {
         guard state.isVoter else { return .none }
         return switch state.integrity {
         case .trusted:
-            Vote(leader: state.id, zxid: state.history.lastLogged, peerEpoch: state.currentEpoch)
+            Vote(leader: state.id, zxid: state.log.lastLogged, peerEpoch: state.currentEpoch)
         case .empty:
             Vote(leader: state.id, zxid: .untrusted, peerEpoch: Vote.emptyEpoch)
         case .mayHaveLost:
@@ -417,7 +417,7 @@ package struct Peer: Sendable {
     private mutating func leadOrFollow(_ vote: Vote) {
         precondition(vote.leader != state.id || state.integrity == .trusted)
         assert(settledVote == nil, "a role ends before the next one begins")
-        assert(state.history.durable == state.history.lastLogged, "the log is drained")
+        assert(state.log.durable == state.log.lastLogged, "the log is drained")
         settledVote = vote
         state.undecidedSince = nil
         emptinessPoll = nil
@@ -465,7 +465,7 @@ package struct Peer: Sendable {
             let heartbeat = Heartbeat(
                 limit: limit, silence: 0,
                 transferClock: isForTransfer ? Int32(truncatingIfNeeded: state.now) : nil)
-            // While a new leader applies a long history, these heartbeats overtake UPTODATE.
+            // While a new leader applies a long log, these heartbeats overtake UPTODATE.
             return leader.connections.filter { leader.followers[$0]?.getsHeartbeats == true }
                 .map { .send(heartbeat.packet, $0) }
         case .draining, .held, .looking:
@@ -530,7 +530,7 @@ package struct Peer: Sendable {
     /// `committedBefore` is the last transaction that was committed before the present step.
     @export(interface)
     package func checkInvariants(committedBefore: Zxid) throws(InvariantViolation) {
-        try state.history.checkInvariants()
+        try state.log.checkInvariants()
         switch role {
         case .draining, .held: break
         case .looking(let election): try election.checkInvariants()
@@ -543,7 +543,7 @@ package struct Peer: Sendable {
     /// The invariants that a real node checks too, after every input.
     private func checkSafety() {
         precondition(state.currentEpoch <= state.acceptedEpoch)
-        precondition(state.history.lastCommitted <= state.history.lastLogged)
-        precondition(state.history.durable <= state.history.lastLogged)
+        precondition(state.log.lastCommitted <= state.log.lastLogged)
+        precondition(state.log.durable <= state.log.lastLogged)
     }
 }

@@ -1,11 +1,11 @@
 package import Jute
 
-/// The end of a server's history. If the server has lost a part of its history, this is the end
-/// before the loss. If another history ends here or later, it contains everything that the server
+/// The end of a server's log. If the server has lost a part of its log, this is the end
+/// before the loss. If another log ends here or later, it contains everything that the server
 /// ever acknowledged.
 ///
 /// - Source: docs/internals/zab.md, "Integrity".
-package struct HistoryEnd: Comparable, Sendable {
+package struct LogEnd: Comparable, Sendable {
     /// The server's currentEpoch.
     package var epoch: Epoch
     /// The server's last transaction.
@@ -16,15 +16,15 @@ package struct HistoryEnd: Comparable, Sendable {
         self.zxid = zxid
     }
 
-    package static func < (left: HistoryEnd, right: HistoryEnd) -> Bool {
+    package static func < (left: LogEnd, right: LogEnd) -> Bool {
         (left.epoch, left.zxid) < (right.epoch, right.zxid)
     }
 }
 
-/// Whether a server's history can be relied on.
+/// Whether a server's log can be relied on.
 ///
 /// - Source: docs/internals/zab.md, "Integrity".
-package enum HistoryIntegrity: Equatable, Sendable {
+package enum LogIntegrity: Equatable, Sendable {
     /// The server has everything that it ever acknowledged.
     case trusted
     /// The disk is empty. This is either the first start, or everything was lost. The server votes
@@ -32,10 +32,10 @@ package enum HistoryIntegrity: Equatable, Sendable {
     case empty
     /// The server may have lost something that it acknowledged, and needs a leader's whole state.
     ///
-    /// `bound` is the end of its former history. If it is known, the server votes for any candidate
+    /// `bound` is the end of its former log. If it is known, the server votes for any candidate
     /// that has everything up to there, and its promises to leaders count. If it is nil, the server
     /// does not vote, and its promises do not count.
-    case mayHaveLost(bound: HistoryEnd?)
+    case mayHaveLost(bound: LogEnd?)
 }
 
 /// The state that a server keeps when its role changes: its configuration, its promises, its log.
@@ -45,10 +45,10 @@ package struct PeerState: Sendable {
     /// Nil if the members are static. Otherwise `ensemble` is computed from this value.
     package internal(set) var memberships: MembershipState?
     package let timing: Timing
-    package internal(set) var history: RecentLog
+    package internal(set) var log: RecentLog
     /// The highest epoch promised to a leader. Never decreases.
     package internal(set) var acceptedEpoch: Epoch
-    /// The epoch of the last leader whose history this server has. Invariant: `<= acceptedEpoch`.
+    /// The epoch of the last leader whose log this server has. Invariant: `<= acceptedEpoch`.
     package internal(set) var currentEpoch: Epoch
     /// The highest acceptedEpoch that a voter has sent in FOLLOWERINFO. If this server leads, its
     /// new epoch must be higher.
@@ -59,15 +59,15 @@ package struct PeerState: Sendable {
     package internal(set) var generation = 0
     /// Whether this server needs a leader's whole state, because a DIFF or TRUNC is not enough.
     var needsSnapshot = false
-    package internal(set) var integrity: HistoryIntegrity
-    /// The name of the ensemble that the history belongs to; nil if it has none.
+    package internal(set) var integrity: LogIntegrity
+    /// The name of the ensemble that the log belongs to; nil if it has none.
     package internal(set) var ensembleID: EnsembleID?
     /// The name that the operator has given to the ensemble (`cluster.id`), as UTF-8 text.
     var clusterName: [UInt8]?
     /// Names of the ensembles that this ensemble has replaced. A server that still has the data of
     /// a replaced ensemble is held as soon as it receives this list.
     var replacedEnsembles: [EnsembleID] = []
-    /// The zxid with which the last `aviary data restore` began this history; nil if the lineage
+    /// The zxid with which the last `aviary data restore` began this log; nil if the lineage
     /// records no restore.
     var restoredAt: Zxid?
     /// Whether `ensembleID` is committed. Only a committed name is sent to other servers.
@@ -76,7 +76,7 @@ package struct PeerState: Sendable {
     /// Whether this server has been synchronized with a leader since its start. If so, this server
     /// certainly belongs to the ensemble.
     var hasBeenInLine = false
-    /// Voters that have the history of another ensemble, and the name of that ensemble.
+    /// Voters that have the log of another ensemble, and the name of that ensemble.
     package internal(set) var strangers: [PeerID: EnsembleID] = [:]
     /// The name of the ensemble in the last vote of each voter, if this vote had one.
     var namesInVotes: [PeerID: EnsembleID] = [:]
@@ -118,7 +118,7 @@ package struct PeerState: Sendable {
     /// The setting `recovery.maxLostTransactions`; nil if it is not set.
     let statedMaxLostTransactions: Int?
     /// Whether the present leader, or the last one that synchronized this server, is ZooKeeper.
-    package internal(set) var hasZooKeeperHistory: Bool = false
+    package internal(set) var hasZooKeeperLog: Bool = false
     /// The reason to exclude this server as soon as its present role ends; nil if there is none.
     var hold: HoldReason?
     var effects: [Effect] = []
@@ -130,7 +130,7 @@ package struct PeerState: Sendable {
     /// How many committed transactions this server may discard without an administrator's approval.
     /// A busy or failing ZooKeeper leader can make uncommitted ones look committed.
     package var maxLostTransactions: Int {
-        statedMaxLostTransactions ?? (hasZooKeeperHistory ? 100 : 0)
+        statedMaxLostTransactions ?? (hasZooKeeperLog ? 100 : 0)
     }
 
     var isVoter: Bool { ensemble.voters.contains(id) }
@@ -140,31 +140,31 @@ package struct PeerState: Sendable {
         hasVote = memberships.map { $0.committed[id]?.role == .participant } ?? isVoter
     }
 
-    /// The end of this server's history.
-    var end: HistoryEnd { HistoryEnd(epoch: currentEpoch, zxid: history.lastLogged) }
+    /// The end of this server's log.
+    var end: LogEnd { LogEnd(epoch: currentEpoch, zxid: log.lastLogged) }
 
-    /// The end of this server's history before a loss. Nil if nothing was lost, if the end is
+    /// The end of this server's log before a loss. Nil if nothing was lost, if the end is
     /// unknown, or if this server is not a voter.
-    var bound: HistoryEnd? {
+    var bound: LogEnd? {
         guard isVoter, case .mayHaveLost(let bound) = integrity else { return nil }
         return bound
     }
 
-    /// Whether a history with this end was restored from a copy (`aviary data restore`), and no
+    /// Whether a log with this end was restored from a copy (`aviary data restore`), and no
     /// leader has used it yet.
     ///
     /// Restored data have two properties. They end with the zxid `epoch|0`, which no transaction
     /// has. Their epoch is above `maxEpochJump`, which happens only after a restore. But after
     /// a restore, the state of a ZooKeeper leader has both properties too, if its epoch has no
     /// transaction yet. So the end is also compared with the zxid of the restore.
-    func isUntriedRestoration(_ end: HistoryEnd) -> Bool {
+    func isUntriedRestoration(_ end: LogEnd) -> Bool {
         guard end.epoch > Leader.maxEpochJump, end.zxid == Zxid(epoch: end.epoch, counter: 0)
         else { return false }
         // If the restored data come from ZooKeeper, they have no lineage, and `restoredAt` is nil.
         // The end of the first epoch above `maxEpochJump` is then used instead. If this epoch
         // has transactions, the restore was earlier.
         if let restoredAt { return end.zxid <= restoredAt }
-        let first = history.ends.list.first { $0.last.epoch > Leader.maxEpochJump }?.last
+        let first = log.ends.list.first { $0.last.epoch > Leader.maxEpochJump }?.last
         return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
     }
 
@@ -184,20 +184,20 @@ package struct PeerState: Sendable {
     mutating func perform(_ effect: ReplicaEffect) { effects.append(.replica(effect)) }
     mutating func perform(_ effect: Notice) { effects.append(.notice(effect)) }
 
-    /// Stops relying on this server's history, because it may be wrong, or because it is about to
+    /// Stops relying on this server's log, because it may be wrong, or because it is about to
     /// be replaced. From now on, this server votes only for candidates that have everything up to
     /// `zxid`.
     ///
     /// - Parameter zxid: The last transaction that this server may have acknowledged.
-    mutating func distrustHistory(through zxid: Zxid) {
+    mutating func distrustLog(through zxid: Zxid) {
         integrity = .mayHaveLost(
-            bound: HistoryEnd(epoch: max(currentEpoch, zxid.epoch), zxid: zxid))
+            bound: LogEnd(epoch: max(currentEpoch, zxid.epoch), zxid: zxid))
     }
 
-    mutating func trustHistory() {
+    mutating func trustLog() {
         guard integrity != .trusted else { return }
         integrity = .trusted
-        perform(.trustHistory)
+        perform(.trustLog)
     }
 
     /// Asks the others to prefer other candidates if no quorum could follow this server, or if it
@@ -290,7 +290,7 @@ package struct PeerState: Sendable {
     }
 
     mutating func append(_ proposal: Proposal) {
-        history.append(proposal)
+        log.append(proposal)
         if memberships != nil, let new = Membership(setBy: proposal) {
             updateMembers { $0.recordLogged(new) }
         }
@@ -298,9 +298,9 @@ package struct PeerState: Sendable {
     }
 
     /// - Parameter isCertain: Whether the leader is established. A new leader sends COMMITs for its
-    ///   whole history before a quorum has it, so a change of the members may still be lost.
+    ///   whole log before a quorum has it, so a change of the members may still be lost.
     mutating func deliverNext(isCertain: Bool = true) {
-        let proposal = history.commitNext()
+        let proposal = log.commitNext()
         if proposal.isReconfig, isCertain { updateMembers { $0.commit(through: proposal.zxid) } }
         perform(.deliver(proposal))
     }

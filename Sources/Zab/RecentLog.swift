@@ -39,7 +39,7 @@ package struct RecentLog: Sendable {
     /// The ends of all epochs up to `lastLogged`, including the epochs before the window.
     package private(set) var ends: EpochEnds
 
-    /// The history that a server finds on its disk when it starts. All of it is durable.
+    /// The log that a server finds on its disk when it starts. All of it is durable.
     ///
     /// - Parameters:
     ///   - floor: The last transaction before `proposals`.
@@ -126,11 +126,11 @@ package struct RecentLog: Sendable {
         ends.truncate(after: lastLogged)
     }
 
-    /// Replaces this history after a leader's whole state was received.
+    /// Replaces this log after a leader's whole state was received.
     ///
     /// - Parameters:
     ///   - zxid: The zxid of the received state.
-    ///   - ends: The ends of the epochs in the leader's history.
+    ///   - ends: The ends of the epochs in the leader's log.
     mutating func restart(at zxid: Zxid, _ ends: EpochEnds) {
         var ends = ends
         ends.truncate(after: zxid)
@@ -153,7 +153,7 @@ package struct RecentLog: Sendable {
         return index > 0 && window[index - 1].zxid == zxid
     }
 
-    /// Whether `zxid` is a transaction of this history, and all later transactions are in the
+    /// Whether `zxid` is a transaction of this log, and all later transactions are in the
     /// window.
     func hasAllAfter(_ zxid: Zxid) -> Bool { zxid == floor || contains(zxid) }
 

@@ -23,7 +23,7 @@ package final class LoneService: ReplicaEnvironment {
     package private(set) lazy var replica = Replica(
         peer: Peer(
             id: 1, ensemble: EnsembleMembers(quorum: .majority(voters: [1])), timing: Timing(),
-            history: RecentLog(floor: .zero, proposals: [], lastCommitted: .zero), acceptedEpoch: 0,
+            log: RecentLog(floor: .zero, proposals: [], lastCommitted: .zero), acceptedEpoch: 0,
             currentEpoch: 0, now: 0),
         served: ServedTree(DataTree()), options: .init(), environment: self,
         random: SystemRandomNumberGenerator(), clock: 1)

@@ -27,7 +27,7 @@ enum Handshakes {
             id: 1, ensemble: EnsembleMembers(quorum: .majority(voters: voters)),
             memberships: memberships,
             timing: Timing(),
-            history: RecentLog(floor: .zero, proposals: log, lastCommitted: last), acceptedEpoch: 2,
+            log: RecentLog(floor: .zero, proposals: log, lastCommitted: last), acceptedEpoch: 2,
             currentEpoch: 2, now: 0)
         peer.step(.start(heldFor: nil), now: 0)
         return peer

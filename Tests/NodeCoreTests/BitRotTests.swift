@@ -147,7 +147,7 @@ import ZnodeTree
     /// - Returns: The integrity.
     private static func check(
         _ disk: MemoryDisk, _ truth: Truth, _ place: String
-    ) throws -> HistoryIntegrity {
+    ) throws -> LogIntegrity {
         let opened: OpenedNode
         do throws(StorageError) {
             opened = try open(disk)
@@ -158,7 +158,7 @@ import ZnodeTree
         let state = opened.peer.state
         let tree = opened.tree
         #expect(truth.digests[tree.lastApplied] == tree.digest, "\(place): another state")
-        let last = state.history.lastLogged
+        let last = state.log.lastLogged
         try checkLog(disk, through: last, truth, place)
         #expect(state.acceptedEpoch >= truth.acceptedEpoch, "\(place): a promise is forgotten")
         switch state.integrity {
@@ -167,7 +167,7 @@ import ZnodeTree
         case .mayHaveLost(bound: nil):
             break
         case .mayHaveLost(let bound?):
-            let least = HistoryEnd(epoch: truth.currentEpoch, zxid: truth.acknowledged)
+            let least = LogEnd(epoch: truth.currentEpoch, zxid: truth.acknowledged)
             #expect(bound >= least, "\(place): the bound is too low")
             #expect(state.currentEpoch == truth.currentEpoch, "\(place)")
         case .trusted:

@@ -12,7 +12,7 @@ import ZnodeTree
 @Suite struct FolderTests {
     private static let data = "data/version-2"
     private static let logs = "logs/version-2"
-    private static let lost = HistoryIntegrity.mayHaveLost(bound: nil)
+    private static let lost = LogIntegrity.mayHaveLost(bound: nil)
 
     private static func open(
         _ disk: MemoryDisk, id: PeerID = 1, data: String = "data", logs: String? = "logs",
@@ -53,7 +53,7 @@ import ZnodeTree
 
     /// Kills a start after each of its steps. Every later start must find the same integrity.
     private static func kill(
-        _ whole: MemoryDisk, _ integrity: HistoryIntegrity, data: String = "data",
+        _ whole: MemoryDisk, _ integrity: LogIntegrity, data: String = "data",
         isAlone: Bool = false
     ) throws {
         for changes in 0... {
@@ -133,7 +133,7 @@ import ZnodeTree
             for _ in 0..<2 {
                 let state = try Self.open(disk).peer.state
                 #expect(state.integrity == .trusted)
-                #expect(state.history.lastLogged >= truth.acknowledged)
+                #expect(state.log.lastLogged >= truth.acknowledged)
                 disk.restart()
             }
         }
@@ -154,7 +154,7 @@ import ZnodeTree
         try Self.mount(folder, on: disk)
         let state = try Self.open(disk).peer.state
         #expect(state.integrity == .trusted)
-        #expect(state.history.lastLogged >= truth.acknowledged)
+        #expect(state.log.lastLogged >= truth.acknowledged)
     }
 
     @Test func `a node does not start with the logs of another node`() throws {
@@ -166,7 +166,7 @@ import ZnodeTree
         #expect(throws: StorageError.self) { _ = try Self.open(disk, logs: "otherLogs") }
         disk.restart()
         let own = try Self.open(disk).peer.state
-        #expect(own.integrity == .trusted && own.history.lastLogged >= truth.acknowledged)
+        #expect(own.integrity == .trusted && own.log.lastLogged >= truth.acknowledged)
         let other = try Self.open(disk, data: "other", logs: "otherLogs", isAlone: true).peer.state
         #expect(other.integrity == .trusted)
     }
@@ -183,7 +183,7 @@ import ZnodeTree
         #expect(outdated.integrity == Self.lost)
         disk.restart()
         let own = try Self.open(disk).peer.state
-        #expect(own.integrity == .trusted && own.history.lastLogged >= truth.acknowledged)
+        #expect(own.integrity == .trusted && own.log.lastLogged >= truth.acknowledged)
     }
 
     @Test func `a copy of dataDir from before the logs were moved is outdated`() throws {
@@ -278,7 +278,7 @@ import ZnodeTree
         let disk = try BitRotTests.Truth().disk
         let snapshot = try #require(try disk.content(of: Self.data + "/snapshot.100000003"))
         let first = try #require(try disk.content(of: Self.data + "/snapshot.0"))
-        let cases: [(name: String, content: [UInt8], integrity: HistoryIntegrity)] = [
+        let cases: [(name: String, content: [UInt8], integrity: LogIntegrity)] = [
             ("snapshot.100000003.sha256", [1], .empty),
             ("log.100000001.bak", [1], .empty),
             ("snapshot.0", first, .empty),

@@ -67,7 +67,7 @@ import ZnodeTree
             let opened = try open(id, voters: [1, 2, 3])
             let state = opened.peer.state
             #expect(state.integrity == .empty)
-            #expect(state.history.lastLogged == .zero)
+            #expect(state.log.lastLogged == .zero)
             // With an epoch of its own, it could win against members that have data.
             #expect(state.acceptedEpoch == 0 && state.currentEpoch == 0)
         }
@@ -83,7 +83,7 @@ import ZnodeTree
         _ = try open(voters: [1], membership: Membership(servers: servers))
         let state = try open(voters: [1, 2]).peer.state
         #expect(state.integrity == .trusted)
-        #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 3))
+        #expect(state.log.lastLogged == Zxid(epoch: 1, counter: 3))
     }
 
     @Test func `a member of three does not start alone, because it may lack writes`() throws {
@@ -106,7 +106,7 @@ import ZnodeTree
             let opened = try open(voters: [1, 2, 3])
             let state = opened.peer.state
             #expect(state.integrity == .trusted)
-            #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4))
+            #expect(state.log.lastLogged == Zxid(epoch: 1, counter: 4))
         }
     }
 
@@ -118,7 +118,7 @@ import ZnodeTree
         for _ in 0..<2 {
             let state = try open(voters: [1, 2, 3]).peer.state
             #expect(state.integrity == .mayHaveLost(bound: nil))
-            #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4), "the data stay")
+            #expect(state.log.lastLogged == Zxid(epoch: 1, counter: 4), "the data stay")
         }
     }
 
@@ -182,7 +182,7 @@ import ZnodeTree
         for voters: Set<PeerID> in [[1], [1, 4], [1, 4, 5]] {
             let state = try open(voters: voters, membership: ownLine).peer.state
             #expect(state.integrity == .trusted)
-            #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4))
+            #expect(state.log.lastLogged == Zxid(epoch: 1, counter: 4))
         }
     }
 }

@@ -186,7 +186,7 @@ private final class Queues: NodeThreads {
         storage.stop()
 
         let again = try open()
-        let (logged, applied) = (again.peer.state.history.lastLogged, again.tree.lastApplied)
+        let (logged, applied) = (again.peer.state.log.lastLogged, again.tree.lastApplied)
         #expect(logged == zxid && applied == .zero)
     }
 }

@@ -166,12 +166,12 @@ import ZnodeTree
 
     private func open(
         _ id: PeerID, in ensemble: InProcessEnsemble
-    ) async throws -> (integrity: HistoryIntegrity, lastLogged: Zxid) {
+    ) async throws -> (integrity: LogIntegrity, lastLogged: Zxid) {
         try await ensemble.opening {
             let opened = try OpenedNode.open(
                 ensemble.settings(id), on: PosixDisk(), now: 0,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-            return (opened.peer.state.integrity, opened.peer.state.history.lastLogged)
+            return (opened.peer.state.integrity, opened.peer.state.log.lastLogged)
         }
     }
 

@@ -27,7 +27,7 @@ final class LoneLeader: ReplicaEnvironment {
     private(set) lazy var replica = Replica(
         peer: Peer(
             id: 1, ensemble: EnsembleMembers(quorum: .majority(voters: [1])), timing: Timing(),
-            history: RecentLog(floor: .zero, proposals: log, lastCommitted: .zero),
+            log: RecentLog(floor: .zero, proposals: log, lastCommitted: .zero),
             acceptedEpoch: log.last?.zxid.epoch ?? 0, currentEpoch: log.last?.zxid.epoch ?? 0,
             now: 0),
         served: ServedTree(DataTree()), options: options, environment: self,

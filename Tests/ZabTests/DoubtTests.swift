@@ -175,7 +175,7 @@ extension PeerHarness {
     }
 
     @Test func `a server that has lost data does not join the round of a doubt`() {
-        var server = PeerHarness(integrity: .mayHaveLost(bound: HistoryEnd(epoch: 0, zxid: .zero)))
+        var server = PeerHarness(integrity: .mayHaveLost(bound: LogEnd(epoch: 0, zxid: .zero)))
         server.hearVote(of: 2)
         server.pass(1_000)
         #expect(server.status.role == .looking)

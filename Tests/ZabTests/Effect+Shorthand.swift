@@ -6,7 +6,7 @@ extension Effect {
     static func saveAcceptedEpoch(_ a: Epoch) -> Effect { .disk(.saveAcceptedEpoch(a)) }
     static func saveCurrentEpoch(_ a: Epoch) -> Effect { .disk(.saveCurrentEpoch(a)) }
     static func saveLoss(through a: Zxid) -> Effect { .disk(.saveLoss(through: a)) }
-    static let trustHistory = Effect.disk(.trustHistory)
+    static let trustLog = Effect.disk(.trustLog)
     static func saveMembers(committed a: Membership, announced b: Membership?) -> Effect {
         .disk(.saveMembers(committed: a, announced: b))
     }

@@ -88,7 +88,7 @@ import Testing
     /// Seed 876831103072: it supported a candidate whose own vote was for it, and neither ever
     /// heard why.
     @Test func `a server that may not lead says so to whoever votes for it`() {
-        let bound = HistoryEnd(epoch: 1, zxid: zxid(1, 5))
+        let bound = LogEnd(epoch: 1, zxid: zxid(1, 5))
         var server = PeerHarness(
             log: log(1, 1...5), accepted: 1, current: 1, integrity: .mayHaveLost(bound: bound))
         var effects = server.hear(.looking, for: 2, at: zxid(1, 5), epoch: 1, from: 2)

@@ -135,7 +135,7 @@ import Testing
             leader.pass(1000)
         }
         #expect(leader.peer.learners.map(\.id) == [1])
-        #expect(leader.history.lastCommitted == zxid(1, 15))
+        #expect(leader.log.lastCommitted == zxid(1, 15))
     }
 
     @Test func `a follower behind a slow network is kept as long as it makes progress`() {

@@ -49,7 +49,7 @@ extension PeerHarness {
         let start = now
         for number in 0..<20 {
             propose()
-            for each in followers where number < count { acknowledge(history.lastLogged, on: each) }
+            for each in followers where number < count { acknowledge(log.lastLogged, on: each) }
             hearHeartbeats(on: followers)
             if pass(100).endsRole { return now - start }
         }

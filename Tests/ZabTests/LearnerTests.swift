@@ -23,7 +23,7 @@ import Testing
     {
         var follower = PeerHarness(log: log(3, 1...7), accepted: 4, current: 3)
         let effects = follower.discover(epoch: 5)
-        let told = AckEpoch(currentEpoch: 3, ends: follower.history.ends, needsSnapshot: false)
+        let told = AckEpoch(currentEpoch: 3, ends: follower.log.ends, needsSnapshot: false)
         let answer = QuorumPacket(.ackEpoch, zxid: zxid(3, 7), data: told.data)
         #expect(effects.has(.saveAcceptedEpoch(5), before: .sendToLeader(answer)))
     }
@@ -31,7 +31,7 @@ import Testing
     @Test func `an epoch that was promised before is not promised twice`() {
         var follower = PeerHarness(log: log(3, 1...7), accepted: 5, current: 3)
         let effects = follower.discover(epoch: 5)
-        let told = AckEpoch(currentEpoch: -1, ends: follower.history.ends, needsSnapshot: false)
+        let told = AckEpoch(currentEpoch: -1, ends: follower.log.ends, needsSnapshot: false)
         let answer = QuorumPacket(.ackEpoch, zxid: zxid(3, 7), data: told.data)
         #expect(effects.contains(.sendToLeader(answer)))
         #expect(!effects.contains(.saveAcceptedEpoch(5)))
@@ -272,7 +272,7 @@ import Testing
         follower.receive(.upToDate, .untrusted)
         follower.receiveCommitted(log(2, 1...1))
         #expect(
-            follower.history.entries(after: .zero, through: zxid(2, 1)).map(\.zxid)
+            follower.log.entries(after: .zero, through: zxid(2, 1)).map(\.zxid)
                 == (log(1, 1...4) + log(2, 1...1)).map(\.zxid))
     }
 
@@ -284,7 +284,7 @@ import Testing
         #expect(follower.receive(.trunc, zxid(1, 3)).contains(.truncateLog(after: zxid(1, 3))))
         #expect(follower.receive(.newLeader, zxid(2, 0)).toLeader.isEmpty)
         #expect(follower.truncated().toLeader == ["ACK 2|0"])
-        #expect(follower.history.lastLogged == zxid(1, 3))
+        #expect(follower.log.lastLogged == zxid(1, 3))
     }
 
     @Test func `what follows a TRUNC goes into the log (rule 4)`() {
@@ -320,7 +320,7 @@ import Testing
         let effects = follower.receive(.trunc, zxid(1, 3))
         #expect(effects.contains(.disconnectFromLeader))
         #expect(!effects.contains(.truncateLog(after: zxid(1, 3))))
-        #expect(follower.history.lastLogged == zxid(1, 5))
+        #expect(follower.log.lastLogged == zxid(1, 5))
     }
 
     @Test func `a TRUNC to a zxid that is not in the log is not believed`() {
@@ -328,7 +328,7 @@ import Testing
         follower.discover(epoch: 4)
         let effects = follower.receive(.trunc, zxid(2, 1))
         #expect(effects.contains(.disconnectFromLeader))
-        #expect(follower.history.lastLogged == zxid(3, 2))
+        #expect(follower.log.lastLogged == zxid(3, 2))
     }
 
     @Test func `a log that cannot be cut is still whole, and the whole state is asked for at once`()
@@ -339,7 +339,7 @@ import Testing
         let effects = follower.truncated(succeeded: false)
         #expect(effects.contains(.disconnectFromLeader))
         #expect(!effects.endsRole, "its promise counts only while it stays with this leader")
-        #expect(follower.history.lastLogged == zxid(1, 5))
+        #expect(follower.log.lastLogged == zxid(1, 5))
     }
 
     @Test
@@ -487,7 +487,7 @@ import Testing
     @Test func `what an interrupted SNAP has brought is not counted as lost`() {
         var follower = PeerHarness(
             floor: zxid(1, 150), committed: zxid(1, 150), accepted: 2, current: 1,
-            integrity: .mayHaveLost(bound: HistoryEnd(epoch: 1, zxid: zxid(1, 2))),
+            integrity: .mayHaveLost(bound: LogEnd(epoch: 1, zxid: zxid(1, 2))),
             maxLostTransactions: 0)
         follower.discover(epoch: 3)
         follower.receive(.snap, zxid(1, 5), data: epochEnds(zxid(1, 5)).snapshotData)
@@ -549,7 +549,7 @@ import Testing
         let effects = follower.receive(.trunc, zxid(1, 2))
         #expect(
             effects.has(.saveLoss(through: zxid(1, 3)), before: .truncateLog(after: zxid(1, 2))))
-        #expect(follower.peer.state.bound == HistoryEnd(epoch: 1, zxid: zxid(1, 3)))
+        #expect(follower.peer.state.bound == LogEnd(epoch: 1, zxid: zxid(1, 3)))
     }
 
     @Test func `being behind is no loss, however far`() {

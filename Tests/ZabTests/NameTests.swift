@@ -141,7 +141,7 @@ import Testing
             #expect(member.receive(.diff, end).contains(.saveLoss(through: last)) == isBound)
             member.disconnect()
             member.drain()
-            let bound = HistoryEnd(epoch: last.epoch, zxid: last)
+            let bound = LogEnd(epoch: last.epoch, zxid: last)
             #expect(member.peer.state.bound == (isBound ? bound : nil))
         }
     }
@@ -207,7 +207,7 @@ import Testing
         let effects = server.hear(.looking, for: 2, at: zxid(2, 1), epoch: 2, from: 2, 7)
         #expect(
             server.peer.state.integrity
-                == .mayHaveLost(bound: HistoryEnd(epoch: 9, zxid: Self.last)))
+                == .mayHaveLost(bound: LogEnd(epoch: 9, zxid: Self.last)))
         #expect(!effects.contains(.saveLoss(through: Self.last)), "the next start asks again")
         #expect(sent(effects).allSatisfy { $0.zxid == .untrusted })
         server.hear(.looking, for: 3, at: zxid(9, 5), epoch: 9, round: 3, from: 3, 7)
@@ -247,7 +247,7 @@ import Testing
         #expect(server.peer.state.integrity == .trusted)
     }
 
-    @Test func `another name with an older history does not count against one in the log`() {
+    @Test func `another name with an older log does not count against one in the log`() {
         var server = server(isCommitted: false)
         server.hear(.looking, for: 3, at: zxid(8, 99), epoch: 8, from: 3, 8)
         server.hear(.looking, for: 1, at: Self.last, epoch: 9, from: 3, 8)
@@ -257,7 +257,7 @@ import Testing
         #expect(server.status.role == .leading)
     }
 
-    @Test func `another name with a newer history is the ensemble's`() {
+    @Test func `another name with a newer log is the ensemble's`() {
         var server = server(isCommitted: false)
         server.hear(.looking, for: 3, at: zxid(10, 1), epoch: 10, from: 3, 8)
         #expect(server.peer.state.integrity != .trusted)

@@ -20,7 +20,7 @@ struct PeerHarness {
     init(
         id: PeerID = 1, of voters: Set<PeerID> = [1, 2, 3],
         log: [Proposal] = [], floor: Zxid = .zero, committed: Zxid = .zero,
-        accepted: Epoch = 0, current: Epoch = 0, integrity: HistoryIntegrity = .trusted,
+        accepted: Epoch = 0, current: Epoch = 0, integrity: LogIntegrity = .trusted,
         limits: RecentLog.Limits = RecentLog.Limits(), maxLostTransactions: Int = .max,
         ensembleID: EnsembleID? = nil, isNameCommitted: Bool = true, hold: HoldReason? = nil,
         members: Membership? = nil, clusterName: String? = nil
@@ -31,7 +31,7 @@ struct PeerHarness {
                 quorum: .majority(voters: voters), configText: Array("version=0".utf8)),
             memberships: members.map { MembershipState(committed: $0) }, clusterName: clusterName,
             timing: Timing(),
-            history: RecentLog(
+            log: RecentLog(
                 floor: floor, proposals: log, lastCommitted: committed, limits: limits),
             acceptedEpoch: accepted, currentEpoch: current, integrity: integrity,
             maxLostTransactions: maxLostTransactions, now: now)
@@ -101,7 +101,7 @@ struct PeerHarness {
     /// Every other voter votes for this server.
     mutating func winElection() {
         let vote = Vote(
-            leader: peer.state.id, zxid: peer.state.history.lastLogged,
+            leader: peer.state.id, zxid: peer.state.log.lastLogged,
             peerEpoch: peer.state.currentEpoch)
         for voter in peer.state.ensemble.sortedVoters where voter != peer.state.id {
             hear(
@@ -124,7 +124,7 @@ struct PeerHarness {
     /// The log has everything on disk.
     @discardableResult
     mutating func sync(generation: Int? = nil) -> [Effect] {
-        let last = peer.state.history.lastLogged
+        let last = peer.state.log.lastLogged
         let generation = generation ?? peer.state.generation
         return step(.logged(through: last, generation: generation))
     }
@@ -187,7 +187,7 @@ struct PeerHarness {
     /// Up to UPTODATE, with an empty DIFF.
     mutating func follow(epoch: Epoch, leader: PeerID = 3) {
         discover(epoch: epoch, leader: leader)
-        receive(.diff, peer.state.history.lastLogged)
+        receive(.diff, peer.state.log.lastLogged)
         receive(.newLeader, zxid(epoch, 0))
         receive(.upToDate, .untrusted)
     }
@@ -265,7 +265,7 @@ struct PeerHarness {
         winElection()
         let accepted = peer.state.acceptedEpoch
         let current = Int32(peer.state.currentEpoch)
-        let last = peer.state.history.lastLogged
+        let last = peer.state.log.lastLogged
         let connections = followers.map { introduce($0, accepted: accepted) }
         for connection in connections {
             promise(current: current, last: last, on: connection)
@@ -303,7 +303,7 @@ struct PeerHarness {
     // MARK: Questions
 
     var status: Status { peer.status }
-    var history: RecentLog { peer.state.history }
+    var log: RecentLog { peer.state.log }
 }
 
 func zxid(_ epoch: Epoch, _ counter: UInt32) -> Zxid { Zxid(epoch: epoch, counter: counter) }

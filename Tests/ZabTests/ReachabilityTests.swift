@@ -147,7 +147,7 @@ import Testing
         #expect(votes.last == 3)
     }
 
-    @Test func `a candidate that asks for a pause loses to one with the same history only`() {
+    @Test func `a candidate that asks for a pause loses to one with the same log only`() {
         for (counter, leaders) in [(1, [2]), (2, [3])] as [(UInt32, [PeerID])] {
             var server = PeerHarness(id: 2, log: log(1, 1...1), accepted: 1, current: 1)
             server.drain()

@@ -12,7 +12,7 @@ import Testing
         floor: zxid(1, 2), proposals: log(1, 3...5) + log(2, 1...3), lastCommitted: zxid(2, 3))
 
     private func plan(_ last: Zxid, committed: Zxid = zxid(2, 3)) -> SyncPlan {
-        SyncPlan.choose(last: last, Self.original, history: history, committed: committed)
+        SyncPlan.choose(last: last, Self.original, log: history, committed: committed)
     }
 
     @Test func `case 2: in line already`() {
@@ -67,7 +67,7 @@ import Testing
         let elected = RecentLog(floor: .zero, proposals: log(1, 1...3), lastCommitted: .zero)
         #expect(
             SyncPlan.choose(
-                last: zxid(1, 2), Self.original, history: elected, committed: zxid(1, 3))
+                last: zxid(1, 2), Self.original, log: elected, committed: zxid(1, 3))
                 == .diff(zxid: zxid(1, 3), after: zxid(1, 2)))
     }
 
@@ -79,16 +79,16 @@ import Testing
         let taken = RecentLog(floor: zxid(2, 0), lastCommitted: zxid(2, 0))
         #expect(
             SyncPlan.choose(
-                last: zxid(1, 4), Self.original, history: taken, committed: zxid(2, 0)) == .snap)
+                last: zxid(1, 4), Self.original, log: taken, committed: zxid(2, 0)) == .snap)
         #expect(
             SyncPlan.choose(
-                last: zxid(2, 1), Self.original, history: taken, committed: zxid(2, 0)) == .snap)
+                last: zxid(2, 1), Self.original, log: taken, committed: zxid(2, 0)) == .snap)
     }
 
     @Test func `an empty ensemble is in line`() {
         let empty = RecentLog(floor: .zero, lastCommitted: .zero)
         #expect(
-            SyncPlan.choose(last: .zero, Self.original, history: empty, committed: .zero)
+            SyncPlan.choose(last: .zero, Self.original, log: empty, committed: .zero)
                 == .diff(zxid: .zero, after: .zero))
     }
 
@@ -99,7 +99,7 @@ import Testing
             currentEpoch: 1, ends: EpochEnds(ends.map { EpochEnd(last: $0, beginning: 0) }),
             needsSnapshot: false)
         return SyncPlan.choose(
-            last: ends.last ?? .zero, told, history: history, committed: committed)
+            last: ends.last ?? .zero, told, log: history, committed: committed)
     }
 
     @Test func `a tail that was never committed is cut, whichever epochs lie between`() {
@@ -123,7 +123,7 @@ import Testing
         #expect(plan([], history, committed: zxid(2, 3)) == .snap)
         let damaged = AckEpoch(currentEpoch: 1, ends: nil, needsSnapshot: true)
         #expect(
-            SyncPlan.choose(last: zxid(2, 3), damaged, history: history, committed: zxid(2, 3))
+            SyncPlan.choose(last: zxid(2, 3), damaged, log: history, committed: zxid(2, 3))
                 == .snap)
     }
 }

@@ -137,7 +137,7 @@ extension NodeHealth {
     }
 }
 
-extension HistoryIntegrity {
+extension LogIntegrity {
     /// Why the node needs a leader's whole state; nil if its history is complete.
     fileprivate var lack: String? {
         switch self {

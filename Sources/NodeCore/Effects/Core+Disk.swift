@@ -12,8 +12,8 @@ extension Core {
         case .append(let proposal, let generation):
             storage.append(proposal, generation: generation)
         case .readLog(let zxid, let learner):
-            guard let history = replica?.peer.state.history else { return }
-            storage.readLog(after: zxid, through: min(history.durable, history.lastCommitted)) {
+            guard let log = replica?.peer.state.log else { return }
+            storage.readLog(after: zxid, through: min(log.durable, log.lastCommitted)) {
                 [threads] proposals in
                 threads.post { $0.step(.logRead(proposals, for: learner)) }
             }
@@ -36,7 +36,7 @@ extension Core {
         case .saveMembers(let committed, let announced):
             saveMembers(committed, announced)
 
-        case .trustHistory:
+        case .trustLog:
             performDiskOperation("the integrity of the history cannot be saved") {
                 () throws(StorageError) in
                 try storage.directory.clearLoss()
@@ -67,8 +67,8 @@ extension Core {
     }
 
     func saveKindOfLeader() {
-        guard participation.isActive, let isZooKeeper = replica?.peer.state.hasZooKeeperHistory,
-            exchange(&hasZooKeeperHistory, with: isZooKeeper) != isZooKeeper
+        guard participation.isActive, let isZooKeeper = replica?.peer.state.hasZooKeeperLog,
+            exchange(&hasZooKeeperLog, with: isZooKeeper) != isZooKeeper
         else { return }
         performDiskOperation("the kind of the leader cannot be saved") { () throws(StorageError) in
             try storage.directory.markers.setZooKeeperHistory(isZooKeeper)

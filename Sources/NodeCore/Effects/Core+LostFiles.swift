@@ -35,10 +35,10 @@ extension Core {
         let (tree, known) = (served.view(), replica.peer.state)
         let isWhole =
             statusBuilder.hasServed && known.integrity == .trusted && replica.isStateTrusted
-            && replica.status.phase != .synchronization && known.history.floor <= tree.lastApplied
+            && replica.status.phase != .synchronization && known.log.floor <= tree.lastApplied
         let state = StateInMemory(
-            tree: tree, tail: isWhole ? Array(known.history.logged(after: tree.lastApplied)) : nil,
-            ends: known.history.ends.list, epochs: (storage.epochs.accepted, storage.epochs.current)
+            tree: tree, tail: isWhole ? Array(known.log.logged(after: tree.lastApplied)) : nil,
+            ends: known.log.ends.list, epochs: (storage.epochs.accepted, storage.epochs.current)
         )
         let (directory, hasLines, now) = (storage.directory, settings.own == nil, wallClock)
         storage.snapshots.queue.run { [logger, recoveryCoordinator] in
@@ -46,7 +46,7 @@ extension Core {
                 try directory.rewrite(state, as: known.id, now: now) {
                     markers throws(StorageError) in
                     try markers.setVoters(known.ensemble.voters)
-                    try markers.setZooKeeperHistory(known.hasZooKeeperHistory)
+                    try markers.setZooKeeperHistory(known.hasZooKeeperLog)
                     guard let members = known.memberships else { return }
                     try markers.save(
                         committed: members.committed, announced: members.announced,

@@ -54,10 +54,10 @@ extension Core: ReplicaEnvironment {
             // Another machine may have this node's number now, and needs the place of these
             // connections.
             if case .otherEnsemble = hold { links.dropElectionConnections() }
-            if let history = replica?.peer.state.history {
-                recoveryCoordinator.retainHeldState(served.view(), tail: history.tail)
+            if let log = replica?.peer.state.log {
+                recoveryCoordinator.retainHeldState(served.view(), tail: log.tail)
                 recoveryCoordinator.createReport(
-                    hold, of: settings.id, through: history.knownCommitted)
+                    hold, of: settings.id, through: log.knownCommitted)
             }
         }
         publishStatus()
@@ -72,7 +72,7 @@ extension Core: ReplicaEnvironment {
     /// before the others hear of it.
     private func announceNode(_ session: SessionID, marking mark: Zxid) {
         guard let replica, participation.isActive else { return }
-        guard replica.peer.state.history.durable >= mark else {
+        guard replica.peer.state.log.durable >= mark else {
             return schedule(after: 10) {
                 if $0.replica?.gatewaySession == session { $0.announceNode(session, marking: mark) }
             }
@@ -80,7 +80,8 @@ extension Core: ReplicaEnvironment {
         diskMark = mark
         NodeAnnouncer(
             ownPath: SystemPath.node(settings.id), record: SystemPath.member(settings.id),
-            data: settings.announcement, mark: mark, link: replica.link, core: link, threads: threads
+            data: settings.announcement, mark: mark, link: replica.link, core: link,
+            threads: threads
         ).announce(session)
     }
 }

@@ -61,7 +61,7 @@ struct NodeOpener {
         // Every process has its own seed. So an attacker cannot know which paths have the same
         // hash.
         options.hashSeed = .random(in: .min ... .max)
-        var log = LogAfterSnapshot(recent: settings.recentHistory)
+        var log = LogAfterSnapshot(recent: settings.recentLog)
         (tree, state) = try directory.recoverTree(options) { log.append($0) }
         self.log = log
         for damage in state.damage { logger.error("\(damage)") }
@@ -93,7 +93,7 @@ struct NodeOpener {
         var amount = SnapshotSchedule.Amount()
         var recent = RecentLog(
             floor: floor, ends: EpochEnds(try directory.markers.epochEnds(through: floor)),
-            lastCommitted: floor, limits: settings.recentHistory)
+            lastCommitted: floor, limits: settings.recentLog)
         try log.forEach(in: directory, after: floor) { proposal throws(StorageError) in
             let isCommitted = proposal.zxid <= state.committed
             recent.restore(proposal, isCommitted: isCommitted)
@@ -222,7 +222,7 @@ struct NodeOpener {
     // MARK: Trusting the data
 
     /// Finds out whether this node may lack writes that were acknowledged, and records this.
-    mutating func assessIntegrity() throws(StorageError) -> (HistoryIntegrity, EpochStore) {
+    mutating func assessIntegrity() throws(StorageError) -> (LogIntegrity, EpochStore) {
         if try mayLackWrites() { try noteUnknownLoss() }
         let mayVoteEmpty =
             (isAlone && observers.isEmpty)
@@ -248,7 +248,7 @@ struct NodeOpener {
             ? "no other member has them: aviary data restore can start a new history"
             : "this node votes again when it has received a leader's state"
         logger.error("this node may have lost writes that it has acknowledged; \(way)")
-        return (.mayHaveLost(bound: Self.historyEnd(of: loss, epochs)), epochs)
+        return (.mayHaveLost(bound: Self.logEnd(of: loss, epochs)), epochs)
     }
 
     /// Whether acknowledged writes may be missing, although no file is damaged.
@@ -270,11 +270,11 @@ struct NodeOpener {
     }
 
     /// The newest transaction that this node may have had before the loss; nil if it is unknown.
-    private static func historyEnd(of loss: DataLoss, _ epochs: EpochStore) -> HistoryEnd? {
+    private static func logEnd(of loss: DataLoss, _ epochs: EpochStore) -> LogEnd? {
         guard case .through(let zxid) = loss else { return nil }
         // Perhaps the log already had transactions of a new epoch, and the epoch file still had the
         // old epoch (ZOOKEEPER-1653). So the higher epoch is used.
-        return HistoryEnd(epoch: max(epochs.current, zxid.epoch), zxid: zxid)
+        return LogEnd(epoch: max(epochs.current, zxid.epoch), zxid: zxid)
     }
 
     // MARK: What the next start compares
@@ -294,7 +294,7 @@ struct NodeOpener {
     }
 
     /// Whether the last leader was ZooKeeper. So it was if ZooKeeper has written the data.
-    func hasZooKeeperHistory() throws(StorageError) -> Bool {
+    func hasZooKeeperLog() throws(StorageError) -> Bool {
         if !directory.findings.isOurs, !isRestored, state.lastLogged > .zero {
             try directory.markers.setZooKeeperHistory(true)
         }

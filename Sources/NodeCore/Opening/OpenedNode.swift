@@ -71,7 +71,7 @@ extension OpenedNode {
         try opening.chooseMembers()
         try opening.checkMayRunAlone()
         let (integrity, epochs) = try opening.assessIntegrity()
-        let hasZooKeeperHistory = try opening.hasZooKeeperHistory()
+        let hasZooKeeperLog = try opening.hasZooKeeperLog()
         if directory.findings.identity == nil { try directory.saveIdentity(identity) }
         let hold = try opening.holdReason()
         // The data of another ensemble keep their voters, because their owner may get them back.
@@ -88,10 +88,10 @@ extension OpenedNode {
                 id: settings.id, ensemble: opening.ensemble, observers: opening.observers,
                 memberships: opening.memberships,
                 clusterName: settings.clusterName, timing: settings.timing,
-                history: recent, acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
+                log: recent, acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
                 integrity: integrity,
                 maxLostTransactions: settings.maxLostTransactions,
-                hasZooKeeperHistory: hasZooKeeperHistory,
+                hasZooKeeperLog: hasZooKeeperLog,
                 startNumber: .random(in: .min ... .max), now: now),
             tree: tree, directory: directory,
             log: directory.openLog(after: state), epochs: epochs,

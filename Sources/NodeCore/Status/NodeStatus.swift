@@ -60,7 +60,7 @@ package struct NodeStatus: Sendable {
     /// How many bytes of a leader's whole state have arrived; nil if no state is being received.
     package var receivedBytes: Int?
     /// Whether this node's history is complete.
-    package var integrity: HistoryIntegrity
+    package var integrity: LogIntegrity
     package var pendingWrites: Int
     package var parkedWrites: Int
     package var sessions: Int

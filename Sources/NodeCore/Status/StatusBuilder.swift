@@ -68,7 +68,7 @@ struct StatusBuilder {
             leaderlessSince = nil
             synchronizations = SyncPoints(
                 after: synchronizations, epoch: protocolStatus.epoch,
-                ends: peer.state.history.ends.list)
+                ends: peer.state.log.ends.list)
         } else {
             leaderlessSince = leaderlessSince ?? now
         }
@@ -80,7 +80,7 @@ struct StatusBuilder {
             allowsChanges: peer.state.memberships != nil,
             mayStandAlone: settings.mayStandAlone, own: peer.state.memberships?.own,
             committed: served.read { $0.lastApplied },
-            logged: peer.state.history.lastLogged, durable: peer.state.history.durable,
+            logged: peer.state.log.lastLogged, durable: peer.state.log.durable,
             acceptedEpoch: peer.state.acceptedEpoch, currentEpoch: peer.state.currentEpoch,
             hasServed: hasServed,
             isOutOfSpace: space.isFullHere, isTreeFull: space.isMemoryLow,

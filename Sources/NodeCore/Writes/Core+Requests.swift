@@ -1,6 +1,7 @@
 package import Jute
 import Logging
 package import Replica
+import Storage
 package import Zab
 import ZnodeTree
 
@@ -16,7 +17,7 @@ extension Core {
             return send(
                 write, caller: caller, deadline: now + timeout, now: now, complete: complete)
         }
-        let cameAfter = replica?.peer.state.history.lastLogged
+        let cameAfter = replica?.peer.state.log.lastLogged
         if writeQueue.isEmpty { schedule(after: 10) { $0.releaseQueuedWrites() } }
         writeQueue.wait(write, until: now + timeout / 2, now: now) { [unowned self] hasSpace in
             if !hasSpace { return complete(.unavailable(.busy)) }

@@ -274,10 +274,10 @@ final class Leadership {
         proposeSessionClosings(now)
         if mustWait { return }
         let due = sweeper.dueZnodes(
-            in: served, committed: consensus.peer.state.history.lastCommitted,
+            in: served, committed: consensus.peer.state.log.lastCommitted,
             time: environment.wallClock, now: now)
         if due.isEmpty { return }
         for path in due { proposeInternally(.deleteContainer(path: path), now) }
-        sweeper.proposed(through: consensus.peer.state.history.lastLogged)
+        sweeper.proposed(through: consensus.peer.state.log.lastLogged)
     }
 }

@@ -12,7 +12,7 @@ struct DigestCheck {
     /// Mismatches since the served state was last replaced.
     private(set) var unrepaired = 0
 
-    init(exactAfter: Zxid, applied: Zxid, _ integrity: HistoryIntegrity) {
+    init(exactAfter: Zxid, applied: Zxid, _ integrity: LogIntegrity) {
         self.exactAfter = exactAfter
         comparedEpoch = applied.epoch
         isDistrusted = if case .mayHaveLost = integrity { true } else { false }

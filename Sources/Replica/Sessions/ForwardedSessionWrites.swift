@@ -9,12 +9,12 @@ struct ForwardedSessionWrites {
     private var last: [SessionID: Zxid] = [:]
 
     /// Searches as far back as these writes need.
-    init(since writes: [PendingWrite], in history: RecentLog, own numbers: RequestNumbers) {
-        knownFrom = history.floor
+    init(since writes: [PendingWrite], in log: RecentLog, own numbers: RequestNumbers) {
+        knownFrom = log.floor
         guard let oldest = writes.filter({ $0.caller.session != nil }).map(\.cameAfter).min() else {
             return
         }
-        for proposal in history.logged(after: oldest) {
+        for proposal in log.logged(after: oldest) {
             var reader = JuteReader(proposal.payload)
             do throws(JuteError) {
                 let header = try TxnHeader(from: &reader)

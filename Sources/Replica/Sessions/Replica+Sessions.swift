@@ -133,7 +133,7 @@ extension Replica {
             PendingWrite(
                 write: .createSession(timeoutMs: options.maxSessionTimeoutMs),
                 caller: Caller(identities: [], session: session),
-                cameAfter: peer.state.history.lastLogged, completion: .node),
+                cameAfter: peer.state.log.lastLogged, completion: .node),
             now)
     }
 
@@ -283,13 +283,13 @@ extension Replica {
         let valid = leadership?.renew(touch.session, for: touch.timeoutMs, now: now) == true
         if valid, takesOver, let sender = peer.peer(of: learner) {
             transferSession(touch.session, for: sender, now)
-            let history = peer.state.history
+            let log = peer.state.log
             // An observer gets the answer only when everything proposed so far is committed. The
             // reason is that an observer receives only committed writes. It needs all earlier
             // writes of this session before it sends new ones.
-            if history.hasUncommitted, !peer.state.ensemble.voters.contains(sender) {
+            if log.hasUncommitted, !peer.state.ensemble.voters.contains(sender) {
                 return reads.wait(
-                    for: history.lastLogged,
+                    for: log.lastLogged,
                     [.init(deadline: .max, completion: .takeover(touch.session, learner))])
             }
         }

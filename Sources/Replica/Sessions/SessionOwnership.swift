@@ -40,7 +40,7 @@ struct SessionOwnership {
 
     mutating func noteMove(of session: SessionID, _ consensus: SharedPeer) {
         let now = consensus.peer.state.now
-        moves[session] = (consensus.peer.state.history.lastLogged, now)
+        moves[session] = (consensus.peer.state.log.lastLogged, now)
         // No write waits for longer than ten minutes, so older moves are not needed.
         if moves.count > maxMoves {
             moves = moves.filter { now - $0.value.at < 600_000 }

@@ -36,12 +36,12 @@ struct SnapshotPlan {
     /// The other servers may commit transactions faster than this node's disk syncs them. Then the
     /// disk never has all of the served state. So a copy is kept when the snapshot becomes due.
     mutating func takeStateToSave(
-        _ served: ServedTree, _ history: RecentLog, using random: inout some RandomNumberGenerator
+        _ served: ServedTree, _ log: RecentLog, using random: inout some RandomNumberGenerator
     ) -> (tree: DataTree, ends: EpochEnds)? {
         assert(isDue)
-        let state = dueState ?? (served.view(), history.ends)
+        let state = dueState ?? (served.view(), log.ends)
         dueState = state
-        guard history.durable >= state.tree.lastApplied else { return nil }
+        guard log.durable >= state.tree.lastApplied else { return nil }
         schedule.restart(znodes: served.read { $0.nodeCount }, using: &random)
         return dueState.take()
     }

@@ -19,7 +19,7 @@ extension Replica {
         now: Milliseconds, complete: @escaping WriteCompletion
     ) {
         guard !isStopping else { return complete(.unavailable(.stopping)) }
-        let last = peer.state.history.lastLogged
+        let last = peer.state.log.lastLogged
         let pending = PendingWrite(
             write: write, caller: caller, deadline: deadline, cameAfter: cameAfter ?? last,
             completion: .client(complete))
@@ -77,7 +77,7 @@ extension Replica {
             tree: served.view(), leaderTakesGuards: isAviaryLeading, extraBytes: extraBytes,
             for: write.caller)
         let isLeading =
-            leadership != nil && compiler.tree.lastApplied >= peer.state.history.lastCommitted
+            leadership != nil && compiler.tree.lastApplied >= peer.state.log.lastCommitted
         switch write.plan(
             with: consume compiler, after: refusal, isLeading: isLeading,
             maxAttempts: options.maximumAttempts,
@@ -124,7 +124,7 @@ extension Replica {
     /// Sends writes that had to wait, unless they could overwrite newer ones.
     func resumeWrites(_ waiting: [PendingWrite], _ now: Milliseconds) {
         let elsewhere = ForwardedSessionWrites(
-            since: waiting, in: peer.state.history, own: writes.numbers)
+            since: waiting, in: peer.state.log, own: writes.numbers)
         for write in waiting {
             if let refusal = elsewhere.refusal(of: write) {
                 completeWrite(write, refusal)

@@ -280,7 +280,7 @@ extension NodeSimulation {
         addTrace("\(node.id) is distrusted")
         count(.stateDistrusted)
         let leads = replica.status.role == .leading && replica.status.isSynchronized
-        let committed = replica.peer.state.history.lastCommitted
+        let committed = replica.peer.state.log.lastCommitted
         node.receive(node.life) { $0.distrust("by lot") }
         if leads, case .mayHaveLost(let bound?) = node.integrity, bound.zxid > committed {
             fail("\(node.id) guarantees \(bound.zxid), but has committed only \(committed)")

@@ -123,7 +123,7 @@ extension NodeSimulation {
         func canGoOn(_ group: Set<PeerID>) -> Bool {
             let states = group.compactMap { self[$0].replica?.peer.state }
             // A node without data does not tell the others which members it knows.
-            let told = states.filter { $0.history.lastLogged > .zero }.compactMap(\.memberships)
+            let told = states.filter { $0.log.lastLogged > .zero }.compactMap(\.memberships)
             guard let newest = told.map(\.committed).max(by: { $0.version < $1.version }) else {
                 return false
             }

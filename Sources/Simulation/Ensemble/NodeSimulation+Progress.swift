@@ -26,7 +26,7 @@ extension NodeSimulation {
                 switch node.integrity {
                 case .trusted: true
                 case .mayHaveLost(let bound?):
-                    bound <= reach ?? HistoryEnd(epoch: -1, zxid: .untrusted)
+                    bound <= reach ?? LogEnd(epoch: -1, zxid: .untrusted)
                 case .mayHaveLost, .empty: false
                 }
             }
@@ -88,9 +88,9 @@ extension NodeSimulation {
             stop(server, powerLoss: false)
             heal(server)
         }
-        func history(_ server: SimulatedNode) -> HistoryEnd? {
+        func history(_ server: SimulatedNode) -> LogEnd? {
             guard server.isWhole, let state = server.replica?.peer.state else { return nil }
-            return HistoryEnd(epoch: state.currentEpoch, zxid: state.history.lastLogged)
+            return LogEnd(epoch: state.currentEpoch, zxid: state.log.lastLogged)
         }
         guard let filtered = servers.randomElement(using: &random),
             let own = history(filtered),
@@ -157,7 +157,7 @@ extension NodeSimulation {
             try run(for: 1)
         }
         formerStranger = stranger.take()
-        held.set(.mayHaveLost(bound: HistoryEnd(epoch: 0, zxid: .zero)))
+        held.set(.mayHaveLost(bound: LogEnd(epoch: 0, zxid: .zero)))
         count(.flagObeyed)
         try checkProgress(of: Set(ids))
         try checkFinalState(of: held)

@@ -306,7 +306,7 @@ package final class NodeSimulation {
         }
     }
 
-    func didStart(_ node: SimulatedNode, _ integrity: HistoryIntegrity) {
+    func didStart(_ node: SimulatedNode, _ integrity: LogIntegrity) {
         if case .mayHaveLost(let bound) = integrity {
             count(bound == nil ? .unboundedLossFound : .boundedLossFound)
         }

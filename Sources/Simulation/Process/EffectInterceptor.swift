@@ -36,19 +36,19 @@ final class EffectInterceptor: ReplicaEnvironment {
             if !node.hasLeft { node.didEnterEpoch(epoch) }
             node.waitForEpochFiles()
         case .saveMembers(let committed, _): environment.didCommit(committed, at: node)
-        case .trustHistory: if !node.hasLeft { didTrustHistory(core) }
+        case .trustLog: if !node.hasLeft { didTrustLog(core) }
         case .saveLoss(let zxid):
             // After a failure, only the next start shows whether the loss is recorded.
             let epoch = core.replica?.peer.state.currentEpoch ?? 0
-            node.set(.mayHaveLost(bound: HistoryEnd(epoch: max(epoch, zxid.epoch), zxid: zxid)))
+            node.set(.mayHaveLost(bound: LogEnd(epoch: max(epoch, zxid.epoch), zxid: zxid)))
         }
         node.waitForDisk()
     }
 
-    private func didTrustHistory(_ core: Core) {
+    private func didTrustLog(_ core: Core) {
         environment.count(node.integrity == .empty ? .emptyDiskTrusted : .lossMadeGood)
         guard let state = core.replica?.peer.state else { return }
-        if node.startedAfterCommits, state.history.lastLogged == .zero {
+        if node.startedAfterCommits, state.log.lastLogged == .zero {
             environment.fail(
                 "\(node.id) votes with an empty disk, although the ensemble has transactions")
         }
@@ -112,7 +112,7 @@ final class EffectInterceptor: ReplicaEnvironment {
         if hasUnservedState, !node.hasLeft {
             environment.fail("\(node.id) writes the state that a leader's has replaced")
         }
-        if view.lastApplied < replica.peer.state.history.lastCommitted {
+        if view.lastApplied < replica.peer.state.log.lastCommitted {
             environment.count(.snapshotOfEarlierState)
         }
         core.saveSnapshot(of: view, ends)

@@ -42,10 +42,10 @@ final class SimulatedNode {
     private var answers: [(number: Int, tell: () -> Void)] = []
 
     /// The integrity that the node would find if it started now.
-    private(set) var integrity: HistoryIntegrity = .empty
+    private(set) var integrity: LogIntegrity = .empty
     /// The newest epoch and transaction that the node may have acknowledged. If the disk is intact,
     /// it has everything up to this point.
-    private(set) var end = HistoryEnd(epoch: 0, zxid: .zero)
+    private(set) var end = LogEnd(epoch: 0, zxid: .zero)
     /// The last transaction of the served state.
     private(set) var served = Zxid.zero
     /// Whether any node had applied a transaction when this process started.
@@ -101,7 +101,7 @@ final class SimulatedNode {
         settings.replica = options
         if !environment.faults.hasHeartbeats { settings.timing.silenceLimit = nil }
         // With a short history in memory, learners are synchronized from the log files.
-        settings.recentHistory = RecentLog.Limits(
+        settings.recentLog = RecentLog.Limits(
             count: environment.faults.recentTransactions,
             batchBytes: 50 * environment.faults.recentTransactions)
         settings.pieceBytes = (log: 600, state: 128)
@@ -127,7 +127,7 @@ final class SimulatedNode {
                 settings, on: disk, now: environment.now, logger: logger)
             let state = opened.peer.state
             try checkStart(state)
-            environment.addTrace("\(id) starts at \(state.history.lastLogged), \(state.integrity)")
+            environment.addTrace("\(id) starts at \(state.log.lastLogged), \(state.integrity)")
             environment.didStart(self, state.integrity)
             if state.integrity == .trusted {
                 markTrusted(state, epochOnDisk: opened.epochs.current)
@@ -154,7 +154,7 @@ final class SimulatedNode {
     /// node has ever acknowledged, even if the machine loses its power now.
     private func checkStart(_ state: PeerState) throws(StorageError) {
         guard state.integrity == .trusted else { return }
-        let last = state.history.lastLogged
+        let last = state.log.lastLogged
         guard last >= end.zxid else {
             return environment.fail("\(id) starts with \(last), but has acknowledged \(end.zxid)")
         }
@@ -165,7 +165,7 @@ final class SimulatedNode {
         copy.crash(using: &environment.random)
         let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
         let again = try OpenedNode.open(settings, on: copy, now: environment.now, logger: logger)
-        guard again.peer.state.history.lastLogged >= last else {
+        guard again.peer.state.log.lastLogged >= last else {
             return environment.fail("\(id) relies on \(last), which is only in the system's memory")
         }
     }
@@ -217,10 +217,10 @@ final class SimulatedNode {
         precondition(replica == nil, "a node that runs has its disk")
         disk = other
         integrity = .empty
-        end = HistoryEnd(epoch: 0, zxid: .zero)
+        end = LogEnd(epoch: 0, zxid: .zero)
     }
 
-    func set(_ integrity: HistoryIntegrity) {
+    func set(_ integrity: LogIntegrity) {
         self.integrity = integrity
         if case .mayHaveLost(let bound?) = integrity { end = bound }
     }
@@ -241,8 +241,8 @@ final class SimulatedNode {
     func markTrusted(_ state: PeerState, epochOnDisk: Epoch) {
         integrity = .trusted
         // The epoch is taken from the disk, because the epoch in memory is perhaps not saved yet.
-        let durable = state.history.durable
-        end = HistoryEnd(epoch: max(epochOnDisk, durable.epoch), zxid: durable)
+        let durable = state.log.durable
+        end = LogEnd(epoch: max(epochOnDisk, durable.epoch), zxid: durable)
     }
 
     // MARK: Steps
@@ -278,7 +278,7 @@ final class SimulatedNode {
 
     private func step(_ input: Input) {
         if let process, let replica = process.core.replica {
-            let committed = replica.peer.state.history.lastCommitted
+            let committed = replica.peer.state.log.lastCommitted
             process.core.beginBatch()
             input(replica, environment.now)
             while !isDying, process.threads.takeBatch() { process.core.endBatch() }

@@ -26,10 +26,10 @@ struct Election: Sendable {
     private let quorum: QuorumVerifier
     private let timing: Timing
     private let initialVote: Vote
-    /// If this server has lost a part of its history: where the history ended before the loss. This
-    /// server cannot lead, and votes only for candidates whose history ends here or later. Nil if
+    /// If this server has lost a part of its log: where the log ended before the loss. This
+    /// server cannot lead, and votes only for candidates whose log ends here or later. Nil if
     /// nothing was lost, or if the end is unknown.
-    private let minSupported: HistoryEnd?
+    private let minSupported: LogEnd?
     /// Whether this server is allowed to follow a leader that has no quorum without this server.
     ///
     /// False if this server does not know what it has lost. Such a server may have forgotten its
@@ -57,7 +57,7 @@ struct Election: Sendable {
     private var repeatAt: Milliseconds
     /// Voters that are disconnected. The election does not wait for their votes.
     private var absent: Set<PeerID>
-    /// What each reachable voter says about itself: the end of its history, and which voters it can
+    /// What each reachable voter says about itself: the end of its log, and which voters it can
     /// reach. This server is included. ZooKeeper servers are not, because they do not send a
     /// candidate status.
     var candidateStatuses: [PeerID: Notification.CandidateStatus] = [:]
@@ -180,7 +180,7 @@ struct Election: Sendable {
     ) {
         // The sender looks for a leader, so it no longer follows or leads.
         outOfElection[sender] = nil
-        // A server sends this zxid if it cannot rely on its history. Its vote does not count.
+        // A server sends this zxid if it cannot rely on its log. Its vote does not count.
         guard statement.vote.zxid != .untrusted else {
             // The sender cannot lead. If this server votes for it, this server needs another
             // candidate.
@@ -190,7 +190,7 @@ struct Election: Sendable {
         // The sender only doubts its leader, and is no candidate yet.
         guard statement.electionEpoch > 0 else { return }
         if initialVote.zxid == .untrusted {
-            // This server cannot rely on its own history. So it votes for a candidate only if the
+            // This server cannot rely on its own log. So it votes for a candidate only if the
             // candidate has everything that this server has acknowledged.
             guard canVoteFor(statement.vote) else {
                 // If the sender votes for this server, the sender must learn that this server
@@ -206,7 +206,7 @@ struct Election: Sendable {
             }
             // This server cannot lead, and has not found a candidate yet. So it joins the sender's
             // round, even if that round is older than its own. The reason: other servers do not
-            // join the round of a server with unreliable history.
+            // join the round of a server with unreliable log.
             if proposal == initialVote, statement.electionEpoch < logicalClock {
                 logicalClock = statement.electionEpoch
                 received = [:]
@@ -230,7 +230,7 @@ struct Election: Sendable {
 
     /// Votes for one of these candidates if it is better than the present one.
     ///
-    /// Perhaps most servers cannot reach the candidate with the newest history. But other servers
+    /// Perhaps most servers cannot reach the candidate with the newest log. But other servers
     /// send them votes for this candidate, so they would elect this candidate repeatedly. So
     /// if the election takes long, this server ignores `votes`, and votes for the best candidate
     /// that a quorum can follow, if there is one. It does this immediately if one of the candidates
@@ -251,7 +251,7 @@ struct Election: Sendable {
         }
     }
 
-    /// Whether a vote beats the present one. If both candidates have the same history, but one of
+    /// Whether a vote beats the present one. If both candidates have the same log, but one of
     /// them asks the voters to prefer others (`Input.pause`), this candidate loses. ZooKeeper
     /// servers do not know this rule, so it does not apply to them.
     ///
@@ -329,7 +329,7 @@ struct Election: Sendable {
         guard let minSupported, vote.leader != id, quorum.weight(of: vote.leader) != 0 else {
             return false
         }
-        return HistoryEnd(epoch: vote.peerEpoch, zxid: vote.zxid) >= minSupported
+        return LogEnd(epoch: vote.peerEpoch, zxid: vote.zxid) >= minSupported
     }
 
     private mutating func receiveDecidedVote(
@@ -363,7 +363,7 @@ struct Election: Sendable {
         let leader = statement.vote.leader
         if leader == id {
             // The other servers say that this server leads. Perhaps they elected it before it lost
-            // its disk. So this server leads only if it can rely on its history.
+            // its disk. So this server leads only if it can rely on its log.
             return initialVote.zxid != .untrusted && logicalClock == statement.electionEpoch
                 && quorum.isQuorum(supporters)
         }

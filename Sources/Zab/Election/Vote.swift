@@ -1,6 +1,6 @@
 package import Jute
 
-/// A candidate, and the end of the candidate's history.
+/// A candidate, and the end of the candidate's log.
 package struct Vote: Equatable, Sendable {
     package var leader: PeerID
     /// The last zxid in the candidate's log, committed or not (ZOOKEEPER-2845).

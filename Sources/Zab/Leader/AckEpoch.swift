@@ -1,6 +1,6 @@
 import Jute
 
-/// The data of an ACKEPOCH: what a learner says about its history.
+/// The data of an ACKEPOCH: what a learner says about its log.
 ///
 /// The first four bytes are the learner's currentEpoch, or -1 if the leader must not count this
 /// answer for its quorum. ZooKeeper reads nothing else. An Aviary learner appends the ends of its

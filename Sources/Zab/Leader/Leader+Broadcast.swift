@@ -8,7 +8,7 @@ extension Leader {
         switch packet.kind {
         case .ack:
             noteAcknowledgement(packet.zxid, connection: connection, state: &state)
-            if packet.zxid > state.history.lastCommitted { commit(&state) }
+            if packet.zxid > state.log.lastCommitted { commit(&state) }
         case .ping:
             if var follower = followers[connection], follower.stage == .active {
                 follower.pingsAnswered += 1
@@ -75,7 +75,7 @@ extension Leader {
         guard !zxid.beginsEpoch, let follower = followers[connection], !follower.observes else {
             return
         }
-        guard zxid <= state.history.lastLogged else {
+        guard zxid <= state.log.lastLogged else {
             return close(
                 connection, reason: "ACK \(zxid) of what was never proposed", state: &state)
         }
@@ -114,16 +114,16 @@ extension Leader {
 
     /// Commits everything that a quorum has on disk, in zxid order.
     mutating func commit(_ state: inout PeerState) {
-        guard isEstablished, state.history.hasUncommitted else { return }
+        guard isEstablished, state.log.hasUncommitted else { return }
         guard let limit = lastAcknowledgedByQuorum(state) else { return }
-        while let next = state.history.firstUncommitted, next.zxid <= limit {
+        while let next = state.log.firstUncommitted, next.zxid <= limit {
             guard let designated = designatedLeader(after: next.zxid, state) else { return }
             // The next turn of this loop certainly commits a later transaction.
             let isImplied = next.zxid < limit && handover == nil && !next.isReconfig
             sendCommit(of: next, naming: designated, isImplied: isImplied, &state)
             answerOrderedSyncs(behind: next.zxid, &state)
             state.deliverNext()
-            if handover != nil, !state.history.hasUncommitted {
+            if handover != nil, !state.log.hasUncommitted {
                 designate(successor: designated, state)
             }
             guard next.isReconfig else { continue }
@@ -136,7 +136,7 @@ extension Leader {
     private func lastAcknowledgedByQuorum(_ state: PeerState) -> Zxid? {
         var acknowledged: [(id: PeerID, zxid: Zxid)] = []
         acknowledged.reserveCapacity(followers.count + 1)
-        acknowledged.append((state.id, state.history.durable))
+        acknowledged.append((state.id, state.log.durable))
         for follower in followers.values where !follower.observes && follower.countsForCommit {
             if let id = follower.id { acknowledged.append((id, follower.acknowledged)) }
         }

@@ -115,12 +115,12 @@ extension Leader {
         followers[connection]?.isOriginal = told.isOriginals
         followers[connection]?.isStatic = isStatic
         if told.currentEpoch != -1, case .promising = phase {
-            let end = HistoryEnd(epoch: told.currentEpoch, zxid: packet.zxid)
+            let end = LogEnd(epoch: told.currentEpoch, zxid: packet.zxid)
             guard end <= initialEnd else {
                 return close(connection, reason: "it is ahead of this leader", state: &state)
             }
-            // If the learner has restored data that no leader has used yet, its history must end
-            // where this leader's history ends. The reason: perhaps the learner once had newer
+            // If the learner has restored data that no leader has used yet, its log must end
+            // where this leader's log ends. The reason: perhaps the learner once had newer
             // transactions, lost its disk, and got the restored data again. This leader may lack
             // some of these transactions, so it must not count the learner's promise.
             guard end == initialEnd || !state.isUntriedRestoration(end) else {

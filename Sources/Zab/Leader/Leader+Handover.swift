@@ -33,7 +33,7 @@ extension Leader {
     /// and otherwise this server. If no successor was found in time, it is this server too, and an
     /// election follows. Nil if the commit must wait for the successor.
     func designatedLeader(after zxid: Zxid, _ state: PeerState) -> PeerID? {
-        guard let handover, zxid == state.history.lastLogged else { return state.id }
+        guard let handover, zxid == state.log.lastLogged else { return state.id }
         let complete = followers.values
             .filter { $0.stage == .active && !$0.observes && $0.acknowledged >= zxid }
             .compactMap(\.id).filter(state.mayLead)

@@ -65,14 +65,14 @@ extension Leader {
     private mutating func checkDiskStall(
         _ limit: Milliseconds, heartbeatClock: HeartbeatClock, state: inout PeerState
     ) throws(RoleEnded) {
-        let (durable, lastLogged) = (state.history.durable, state.history.lastLogged)
+        let (durable, lastLogged) = (state.log.durable, state.log.lastLogged)
         let clock = heartbeatClock.timeExcludingPauses(state.now)
         guard durable < lastLogged else { return stall = nil }
         guard let stall, stall.durable == durable else {
             return stall = Stall(durable: durable, since: clock, lastLogged: lastLogged)
         }
         self.stall?.lastLogged = lastLogged
-        guard clock - stall.since >= limit, state.history.lastCommitted > stall.lastLogged else {
+        guard clock - stall.since >= limit, state.log.lastCommitted > stall.lastLogged else {
             return
         }
         state.noteOwnFault()

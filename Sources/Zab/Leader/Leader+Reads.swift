@@ -15,8 +15,8 @@ extension Leader {
         if !sender.isOriginal {
             if isConfirmed(bySyncOf: sender, state) { return answerSync(connection, &state) }
             beginRead(.learner(connection), &state)
-        } else if state.history.hasUncommitted {
-            orderedSyncs.append((state.history.lastLogged, connection))
+        } else if state.log.hasUncommitted {
+            orderedSyncs.append((state.log.lastLogged, connection))
         } else {
             answerSync(connection, &state)
         }
@@ -50,7 +50,7 @@ extension Leader {
             expected[connection] = followers[connection]?.pingsSent
         }
         reads.append(
-            ReadRound(reader: reader, through: state.history.lastCommitted, expected: expected))
+            ReadRound(reader: reader, through: state.log.lastCommitted, expected: expected))
         confirmReads(&state)
     }
 

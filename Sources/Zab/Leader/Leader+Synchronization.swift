@@ -1,6 +1,6 @@
 import Jute
 
-// The leader gives its history to the learners.
+// The leader gives its log to the learners.
 extension Leader {
     mutating func synchronizeFollowers(_ epoch: Epoch, _ state: inout PeerState) {
         for connection in connections {
@@ -8,7 +8,7 @@ extension Leader {
                 continue
             }
             switch SyncPlan.choose(
-                last: last, told, history: state.history, committed: lastZxidToSync(state))
+                last: last, told, log: state.log, committed: lastZxidToSync(state))
             {
             case .diff(let zxid, let after):
                 state.perform(.send(QuorumPacket(.diff, zxid: zxid), connection))
@@ -17,19 +17,19 @@ extension Leader {
                 state.perform(.send(QuorumPacket(.trunc, zxid: zxid), connection))
                 sendBatch(after: zxid, connection: connection, epoch: epoch, state: &state)
             case .snap:
-                followers[connection]?.stage = .loading(sent: state.history.lastCommitted)
+                followers[connection]?.stage = .loading(sent: state.log.lastCommitted)
                 extendTransferDeadline(connection, &state)
                 state.perform(
-                    .sendSnapshot(connection, data: state.history.ends.snapshotData))
+                    .sendSnapshot(connection, data: state.log.ends.snapshotData))
             }
         }
     }
 
-    /// Learners get this leader's history up to this zxid, and treat it as committed. Until the
+    /// Learners get this leader's log up to this zxid, and treat it as committed. Until the
     /// leader is established, this zxid is the end of its log. Afterwards, it is the zxid of the
     /// last committed transaction.
     private func lastZxidToSync(_ state: PeerState) -> Zxid {
-        isEstablished ? state.history.lastCommitted : initialEnd.zxid
+        isEstablished ? state.log.lastCommitted : initialEnd.zxid
     }
 
     /// Called when a learner has received the whole state, or a batch of transactions. Sends the
@@ -38,7 +38,7 @@ extension Leader {
     {
         guard case .loading(let sent) = followers[connection]?.stage, let epoch else { return }
         extendTransferDeadline(connection, &state)
-        guard sent >= state.history.floor else {
+        guard sent >= state.log.floor else {
             return state.perform(.readLog(after: sent, connection))
         }
         sendBatch(after: sent, connection: connection, epoch: epoch, state: &state)
@@ -49,11 +49,11 @@ extension Leader {
     private mutating func sendBatch(
         after sent: Zxid, connection: LearnerConnection, epoch: Epoch, state: inout PeerState
     ) {
-        let missing = state.history.entries(after: sent, through: max(sent, lastZxidToSync(state)))
+        let missing = state.log.entries(after: sent, through: max(sent, lastZxidToSync(state)))
         var bytes = 0
         let batch = missing.prefix { entry in
             defer { bytes += entry.payload.count }
-            return bytes < state.history.limits.batchBytes
+            return bytes < state.log.limits.batchBytes
         }
         if batch.count == missing.count {
             finishSynchronization(connection, after: sent, epoch: epoch, state: &state)
@@ -107,7 +107,7 @@ extension Leader {
         let committed = lastZxidToSync(state)
         if sent < committed {
             sendCommitted(
-                state.history.entries(after: sent, through: committed), connection: connection,
+                state.log.entries(after: sent, through: committed), connection: connection,
                 state: &state)
         }
         // At UPTODATE, the learner takes these members as committed.
@@ -124,7 +124,7 @@ extension Leader {
         // and the disk may be slow. So the learner gets more time.
         followers[connection]?.deadline = state.now + 3 * state.timing.initPeriod
         guard followers[connection]?.observes == false, isEstablished else { return }
-        for entry in state.history.uncommitted {
+        for entry in state.log.uncommitted {
             sendProposal(entry, checksum: entry.checksum, connection: connection, state: &state)
         }
     }

@@ -41,17 +41,17 @@ extension Leader {
     /// connect repeatedly, but receive no transaction, for example because the leader's
     /// network is too slow for a large transaction. Another leader may have a better network.
     private mutating func checkCommitTimeout(_ state: inout PeerState) throws(RoleEnded) {
-        let oldest = state.history.firstUncommitted?.zxid ?? .zero
+        let oldest = state.log.firstUncommitted?.zxid ?? .zero
         if oldest == .zero || oldest != pending {
             pending = oldest
             pendingSince = state.now
         }
-        if sample.zxid <= state.history.lastCommitted {
-            sample = (state.history.lastLogged, state.now)
+        if sample.zxid <= state.log.lastCommitted {
+            sample = (state.log.lastLogged, state.now)
         }
         // A follower with such a slow disk would be disconnected. Perhaps the other voters can form
         // a quorum with each other, although this leader does not reach enough of them.
-        if state.now - sample.since >= state.timing.syncPeriod, state.history.durable < sample.zxid,
+        if state.now - sample.since >= state.timing.syncPeriod, state.log.durable < sample.zxid,
             state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting([state.id]))
         {
             state.noteOwnFault()
@@ -95,7 +95,7 @@ extension Leader {
         if follower.observes { return false }
         guard
             follower.acknowledged != follower.acknowledgedBefore
-                || follower.acknowledged >= state.history.lastLogged
+                || follower.acknowledged >= state.log.lastLogged
         else { return state.now - follower.progressedAt > state.timing.syncPeriod }
         followers[connection]?.acknowledgedBefore = follower.acknowledged
         followers[connection]?.progressedAt = state.now
@@ -114,7 +114,7 @@ extension Leader {
         }
         state.perform(
             .send(
-                QuorumPacket(.ping, zxid: state.history.lastLogged, identities: identities),
+                QuorumPacket(.ping, zxid: state.log.lastLogged, identities: identities),
                 connection))
     }
 

@@ -109,7 +109,7 @@ struct Leader: Sendable {
 
     /// This server's currentEpoch and last zxid when it was elected. A follower must not be ahead
     /// of them.
-    let initialEnd: HistoryEnd
+    let initialEnd: LogEnd
     let electedAt: Milliseconds
     /// The voters whose promises to follow the new epoch count, see `countPromise`.
     var promised: Set<PeerID> = []
@@ -332,10 +332,10 @@ struct Leader: Sendable {
         }
     }
 
-    /// The voters whose disks contain the whole initial history of this leader. This server is one
-    /// of them if its own disk contains this history.
+    /// The voters whose disks contain the whole initial log of this leader. This server is one
+    /// of them if its own disk contains this log.
     private func newLeaderAcknowledgements(_ state: PeerState) -> Set<PeerID> {
-        var acknowledged: Set<PeerID> = state.history.durable >= initialEnd.zxid ? [state.id] : []
+        var acknowledged: Set<PeerID> = state.log.durable >= initialEnd.zxid ? [state.id] : []
         for follower in followers.values where follower.stage == .acknowledged {
             if let id = follower.id, !follower.observes { acknowledged.insert(id) }
         }
@@ -346,7 +346,7 @@ struct Leader: Sendable {
         assert(phase == .synchronization(epoch), "broadcast follows the synchronization")
         phase = .broadcast(epoch)
         heartbeatClock = state.timing.silenceLimit.map { HeartbeatClock(limit: $0, now: state.now) }
-        while state.history.hasUncommitted {
+        while state.log.hasUncommitted {
             state.deliverNext()
         }
         state.updateMembers { members in
@@ -356,7 +356,7 @@ struct Leader: Sendable {
         closeDisplacedLearners(&state)
         activateFollowers(&state)
         // This server was elected only because it has a change that removes it, or because it has
-        // the newest history. The followers need a moment to receive UPTODATE.
+        // the newest log. The followers need a moment to receive UPTODATE.
         if !state.mayLead(state.id) {
             handover = Handover(deadline: state.now + state.timing.finalizeWait)
         }

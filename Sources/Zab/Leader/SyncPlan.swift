@@ -1,6 +1,6 @@
 import Jute
 
-/// How a leader gives its history to a learner.
+/// How a leader gives its log to a learner.
 enum SyncPlan: Equatable {
     /// Send everything after the learner's last zxid, which is `after`. The DIFF packet contains
     /// `zxid`, the last transaction that the learner will have.
@@ -15,24 +15,24 @@ enum SyncPlan: Equatable {
     /// ZooKeeper learner, checks the same cases as a ZooKeeper leader, in the same order.
     ///
     /// ZooKeeper's case 5, a DIFF from old log files, is left out on purpose: these files do not
-    /// always hold a committed history without gaps (ZOOKEEPER-2846). Instead, more transactions
-    /// are kept in memory.
+    /// always hold all committed transactions (ZOOKEEPER-2846). Instead, more transactions are
+    /// kept in memory.
     ///
     /// - Parameters:
     ///   - last: The learner's last logged zxid.
     ///   - told: The data of the learner's ACKEPOCH.
-    ///   - history: The leader's history.
-    ///   - committed: The end of the history that learners get. Until the leader is established,
+    ///   - log: The leader's log.
+    ///   - committed: The end of the log that learners get. Until the leader is established,
     ///     this is the end of its log. Afterwards, it is the last committed zxid.
     /// - Returns: The plan.
     /// - Source: docs/internals/quorum-protocol.md, "DIFF, TRUNC or SNAP".
     static func choose(
-        last: Zxid, _ told: AckEpoch, history: RecentLog, committed: Zxid
+        last: Zxid, _ told: AckEpoch, log: RecentLog, committed: Zxid
     ) -> SyncPlan {
         if told.needsSnapshot { return .snap }
         if let ends = told.ends {
-            guard let common = ends.lastCommonZxid(with: history.ends).map({ min($0, committed) }),
-                history.hasAllAfter(common)
+            guard let common = ends.lastCommonZxid(with: log.ends).map({ min($0, committed) }),
+                log.hasAllAfter(common)
             else { return .snap }
             return common == last ? .diff(zxid: committed, after: last) : .trunc(common)
         }
@@ -42,14 +42,14 @@ enum SyncPlan: Equatable {
         // this zxid. It is unknown which transactions such a snapshot contains.
         if committed.beginsEpoch { return .snap }
         if last > committed { return last.beginsEpoch ? .snap : .trunc(committed) }
-        guard last >= history.floor else { return .snap }
-        if history.hasAllAfter(last) || last.beginsEpoch {
+        guard last >= log.floor else { return .snap }
+        if log.hasAllAfter(last) || last.beginsEpoch {
             return .diff(zxid: committed, after: last)
         }
-        // The learner's last transaction is not in this history. An epoch has no gaps, so the next
-        // transaction in this history is of a later epoch. In this case, ZooKeeper sends the whole
+        // The learner's last transaction is not in this log. An epoch has no gaps, so the next
+        // transaction in this log is of a later epoch. In this case, ZooKeeper sends the whole
         // state. A TRUNC that is followed by transactions would leave a gap in a Java learner's
-        // memory. If this learner became leader later, it would send its history with the gap
+        // memory. If this learner became leader later, it would send its log with the gap
         // (ZOOKEEPER-4925).
         return .snap
     }

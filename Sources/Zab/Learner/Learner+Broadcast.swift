@@ -8,7 +8,7 @@ extension Learner {
         state.shortenPause()
         didHearLeader(&state)
         let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))
-        let delivered = state.history.lastCommitted
+        let delivered = state.log.lastCommitted
         state.updateMembers { [leaderMembers] members in
             members.commit(through: delivered)
             // A ZooKeeper leader also sends a change that it has only proposed.
@@ -59,10 +59,10 @@ extension Learner {
         _ proposal: Proposal, _ state: inout PeerState
     ) throws(RoleEnded) {
         guard proposal.zxid.epoch == epoch,
-            proposal.zxid.directlyFollows(state.history.lastLogged)
+            proposal.zxid.directlyFollows(state.log.lastLogged)
         else {
             throw RoleEnded(
-                "PROPOSAL \(proposal.zxid) cannot follow \(state.history.lastLogged)")
+                "PROPOSAL \(proposal.zxid) cannot follow \(state.log.lastLogged)")
         }
         state.append(proposal)
     }
@@ -70,7 +70,7 @@ extension Learner {
     private mutating func commitBroadcastProposal(_ zxid: Zxid, _ state: inout PeerState)
         throws(RoleEnded)
     {
-        guard zxid > commitReceived, zxid <= state.history.lastLogged else {
+        guard zxid > commitReceived, zxid <= state.log.lastLogged else {
             throw RoleEnded("COMMIT \(zxid) after \(commitReceived)")
         }
         commitReceived = zxid
@@ -116,8 +116,8 @@ extension Learner {
         // Until the leader is established, transactions are applied only to a state that was
         // received with SNAP. Clients do not read this state yet.
         guard isLeaderEstablished || hasSnapshot else { return }
-        let limit = min(commitReceived, state.history.durable)
-        while let next = state.history.firstUncommitted, next.zxid <= limit {
+        let limit = min(commitReceived, state.log.durable)
+        while let next = state.log.firstUncommitted, next.zxid <= limit {
             state.deliverNext(isCertain: isLeaderEstablished)
         }
     }
@@ -140,13 +140,13 @@ extension Learner {
     /// Acknowledges every new transaction on disk. An Aviary leader needs only the last ACK, but a
     /// Java leader counts each.
     mutating func acknowledgeDurable(_ state: inout PeerState) {
-        guard state.history.durable > acknowledged else { return }
-        defer { acknowledged = max(acknowledged, state.history.durable) }
+        guard state.log.durable > acknowledged else { return }
+        defer { acknowledged = max(acknowledged, state.log.durable) }
         guard !observes else { return }
         if isLedByAviary, statusPhase == .broadcast {
-            return acknowledge(state.history.durable, &state)
+            return acknowledge(state.log.durable, &state)
         }
-        for entry in state.history.entries(after: acknowledged, through: state.history.durable) {
+        for entry in state.log.entries(after: acknowledged, through: state.log.durable) {
             acknowledge(entry.zxid, &state)
         }
     }

@@ -11,12 +11,12 @@ extension Learner {
         }
         let epoch = packet.zxid.epoch
         isLedByAviary = LeaderInfo.isFromAviary(packet.data ?? [])
-        if !isLedByAviary { state.hasZooKeeperHistory = true }
+        if !isLedByAviary { state.hasZooKeeperLog = true }
         watch = isLedByAviary ? watch ?? LeaderWaitMonitor(state.timing, now: state.now) : nil
         // An observer's promise never counts. So an observer that has promised a higher epoch can
         // still follow this leader. But an interrupted catch-up may have brought transactions of an
         // epoch above `currentEpoch`, and they prove that this leader was replaced.
-        let reached = max(state.currentEpoch, state.history.lastLogged.epoch)
+        let reached = max(state.currentEpoch, state.log.lastLogged.epoch)
         let oldestAllowed = observes ? reached : state.acceptedEpoch
         guard epoch >= oldestAllowed else {
             let reason = "leader's epoch \(epoch) is older than \(oldestAllowed)"
@@ -32,12 +32,12 @@ extension Learner {
         // Only the first promise to follow an epoch counts. If this server has promised this epoch
         // before, perhaps the promise was to another leader.
         var counted = Epoch(-1)
-        var last = state.needsSnapshot ? Zxid.untrusted : state.history.lastLogged
+        var last = state.needsSnapshot ? Zxid.untrusted : state.log.lastLogged
         if epoch > state.acceptedEpoch {
             state.setAcceptedEpoch(epoch)
             if let bound = state.bound {
                 // This server has lost transactions that it acknowledged. So it sends where its
-                // history ended before the loss. Otherwise its promise could help a leader that
+                // log ended before the loss. Otherwise its promise could help a leader that
                 // lacks these transactions too.
                 counted = bound.epoch
                 last = bound.zxid
@@ -50,7 +50,7 @@ extension Learner {
         if asksForSnapshot, !isLedByAviary { last = .belowUntrusted }
         phase = .choosing(epoch)
         let told = AckEpoch(
-            currentEpoch: counted, ends: state.history.ends, needsSnapshot: state.needsSnapshot)
+            currentEpoch: counted, ends: state.log.ends, needsSnapshot: state.needsSnapshot)
         state.perform(
             .sendToLeader(
                 QuorumPacket(
@@ -63,34 +63,34 @@ extension Learner {
         assert(phase == .choosing(epoch), "the synchronization follows the promise")
         watch?.restart(state.now)
         if state.integrity == .trusted, state.isUntriedRestoration(state.end),
-            packet.zxid > state.history.lastLogged
+            packet.zxid > state.log.lastLogged
         {
             // This server has restored data, and the leader has newer transactions. Perhaps this
             // server had these transactions too, lost its disk, and got the restored data again. If
             // the leader fails before this server has received all of them, this server must not
             // help to elect a leader that lacks them.
-            state.distrustHistory(through: packet.zxid)
+            state.distrustLog(through: packet.zxid)
             state.perform(.saveLoss(through: packet.zxid))
         }
         switch packet.kind {
         case .diff:
             guard !state.needsSnapshot else {
                 // The DIFF begins after the zxid that this server sent in ACKEPOCH. But this server
-                // cannot rely on its history, and perhaps lacks the transaction with this zxid.
+                // cannot rely on its log, and perhaps lacks the transaction with this zxid.
                 return try askForSnapshot("DIFF where only SNAP helps", &state)
             }
             synchronizedBy = .diff
             // The leader sends a DIFF only if this server's whole log is a part of the leader's
-            // history. So all of it is committed as soon as the leader is established.
-            commitReceived = state.history.lastLogged
+            // log. So all of it is committed as soon as the leader is established.
+            commitReceived = state.log.lastLogged
             phase = .synchronization(epoch, .collecting)
         case .trunc
-        where !isLedByAviary && !state.needsSnapshot && state.history.knownCommitted.epoch == epoch
-            && packet.zxid < state.history.knownCommitted:
+        where !isLedByAviary && !state.needsSnapshot && state.log.knownCommitted.epoch == epoch
+            && packet.zxid < state.log.knownCommitted:
             phase = .behindTrunc(epoch)
         case .trunc:
-            guard !state.needsSnapshot, packet.zxid >= state.history.knownCommitted,
-                state.history.hasAllAfter(packet.zxid)
+            guard !state.needsSnapshot, packet.zxid >= state.log.knownCommitted,
+                state.log.hasAllAfter(packet.zxid)
             else {
                 // Either this server needs the whole state anyway, or the leader lacks a
                 // transaction that is committed here, or this log lacks the transaction
@@ -100,17 +100,17 @@ extension Learner {
                     "TRUNC to \(packet.zxid), where this log cannot be cut", &state)
             }
             if !isLedByAviary, !observes, state.integrity == .trusted,
-                state.history.durable.epoch == epoch, packet.zxid < state.history.durable
+                state.log.durable.epoch == epoch, packet.zxid < state.log.durable
             {
                 // A ZooKeeper leader cuts its own uncommitted proposals and sends them again. But
                 // it still counts the earlier ACKs, so it can commit what this server then lacks.
                 // So wait until it has committed them. If that takes too long, save where the
-                // history ends.
+                // log ends.
                 let end = cutsOwnEpochAt ?? state.now + state.timing.syncPeriod
                 cutsOwnEpochAt = end
                 if state.now < end { return reconnect(after: state.timing.tickTime / 8, &state) }
-                state.distrustHistory(through: state.history.durable)
-                state.perform(.saveLoss(through: state.history.durable))
+                state.distrustLog(through: state.log.durable)
+                state.perform(.saveLoss(through: state.log.durable))
             }
             synchronizedBy = .trunc
             phase = .synchronization(epoch, .truncating)
@@ -139,7 +139,7 @@ extension Learner {
     mutating func receiveAfterTrunc(
         _ packet: QuorumPacket, _ state: inout PeerState
     ) throws(RoleEnded) {
-        if packet.kind == .commit, packet.zxid >= state.history.knownCommitted {
+        if packet.kind == .commit, packet.zxid >= state.log.knownCommitted {
             reconnect(after: state.timing.tickTime / 2, &state)
         } else if packet.kind == .newLeader {
             try askForSnapshot("the leader lacks commits of its own epoch", &state)
@@ -154,8 +154,8 @@ extension Learner {
     private mutating func checkCommittedLoss(_ theirs: Zxid, _ state: inout PeerState)
         throws(RoleEnded)
     {
-        let ends = state.history.ends
-        var last = state.history.knownCommitted
+        let ends = state.log.ends
+        var last = state.log.knownCommitted
         if case .mayHaveLost(let bound?) = state.integrity {
             // Transactions after `bound` come from an interrupted SNAP. They may be uncommitted,
             // because a ZooKeeper leader's state also contains the uncommitted end of its log.

@@ -1,6 +1,6 @@
 import Jute
 
-// The learner receives the leader's history, up to UPTODATE.
+// The learner receives the leader's log, up to UPTODATE.
 extension Learner {
     /// Handles the packets after DIFF, TRUNC or SNAP, up to UPTODATE.
     mutating func receiveSyncPacket(
@@ -27,7 +27,7 @@ extension Learner {
             state.updateMembers { $0.announce(members) }
             // First, everything received so far must be durable. Then currentEpoch is saved. Only
             // then is NEWLEADER acknowledged (rule 1 in quorum-protocol.md).
-            phase = .synchronization(epoch, .persisting(state.history.lastLogged))
+            phase = .synchronization(epoch, .persisting(state.log.lastLogged))
             try acknowledgeNewLeaderIfDurable(&state)
         case .upToDate:
             guard case .synchronization(_, .acknowledged) = phase else {
@@ -83,7 +83,7 @@ extension Learner {
     private mutating func appendSyncProposal(
         _ proposal: Proposal, _ state: inout PeerState
     ) throws(RoleEnded) {
-        let last = state.history.lastLogged
+        let last = state.log.lastLogged
         // A ZooKeeper leader may send transactions that its state already contains.
         if proposal.zxid <= last, hasSnapshot { return }
         guard proposal.zxid.epoch <= epoch ?? .max else {
@@ -100,7 +100,7 @@ extension Learner {
 
     private mutating func commit(_ zxid: Zxid, _ state: inout PeerState) throws(RoleEnded) {
         if zxid <= commitReceived { return }
-        guard zxid <= state.history.lastLogged else {
+        guard zxid <= state.log.lastLogged else {
             throw RoleEnded("COMMIT \(zxid) of what was never proposed")
         }
         commitReceived = zxid
@@ -122,16 +122,16 @@ extension Learner {
         _ state: inout PeerState
     ) throws(RoleEnded) {
         guard case .synchronization(let epoch, .persisting(let last)) = phase,
-            state.history.durable >= last
+            state.log.durable >= last
         else { return }
         // The order matters if this server crashes between the next steps. A server that knows the
-        // end of its former history first trusts its present one: with the new epoch and that old
+        // end of its former log first trusts its present one: with the new epoch and that old
         // end, it could vote for no candidate. Any other server first saves the epoch, because it
         // may have forgotten its old epoch.
-        if state.bound != nil { state.trustHistory() }
+        if state.bound != nil { state.trustLog() }
         state.setCurrentEpoch(epoch)
         state.needsSnapshot = false
-        state.trustHistory()
+        state.trustLog()
         phase = .synchronization(epoch, .acknowledged)
         // This ACK must be the first packet after ACKEPOCH (rule 2 in quorum-protocol.md).
         acknowledge(Zxid(epoch: epoch, counter: 0), &state)
@@ -158,26 +158,26 @@ extension Learner {
         guard succeeded else {
             return try askForSnapshot("the log could not be cut", &state)
         }
-        commitReceived = state.history.lastLogged
+        commitReceived = state.log.lastLogged
         phase = .synchronization(epoch, .collecting)
         try processQueuedPackets(&state)
     }
 
     /// Called when the leader's state has arrived completely. This state immediately replaces this
-    /// server's history, so that newer transactions can be appended to the log.
+    /// server's log, so that newer transactions can be appended to it.
     ///
     /// The leader may fail before this server acknowledges NEWLEADER. In that case, perhaps too few
-    /// servers still have the committed transactions of this server's former history. So this
-    /// server saves the end of its former history: it votes only for candidates that
+    /// servers still have the committed transactions of this server's former log. So this
+    /// server saves the end of its former log: it votes only for candidates that
     /// have everything up to there.
     mutating func snapshotReceived(_ state: inout PeerState) throws(RoleEnded) {
         guard case .synchronization(let epoch, .receivingSnapshot(let zxid)) = phase else { return }
         phase = .synchronization(epoch, .installingSnapshot(zxid))
         state.generation += 1
-        if state.integrity == .trusted, state.history.lastLogged > .zero {
-            state.distrustHistory(through: state.history.durable)
+        if state.integrity == .trusted, state.log.lastLogged > .zero {
+            state.distrustLog(through: state.log.durable)
         }
-        // Save this end even if it was set earlier. `distrustHistoryOfOtherName` sets it, but does
+        // Save this end even if it was set earlier. `distrustLogOfOtherName` sets it, but does
         // not save it.
         if case .mayHaveLost(let bound?) = state.integrity {
             state.perform(.saveLoss(through: bound.zxid))
@@ -192,7 +192,7 @@ extension Learner {
             return
         }
         hasSnapshot = true
-        state.history.restart(at: zxid, leaderEnds ?? EpochEnds())
+        state.log.restart(at: zxid, leaderEnds ?? EpochEnds())
         state.updateMembers { $0.truncate(after: .zero) }
         commitReceived = zxid
         acknowledged = zxid

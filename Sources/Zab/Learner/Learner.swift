@@ -47,18 +47,18 @@ struct Learner: Sendable {
     /// Whether the leader's state has replaced this server's state on disk. Until
     /// `isLeaderEstablished`, clients still read the old state.
     var hasSnapshot = false
-    /// Whether a quorum is known to have the leader's history. Until then, the leader's state and
+    /// Whether a quorum is known to have the leader's log. Until then, the leader's state and
     /// its COMMITs may still be lost.
     var isLeaderEstablished = false
-    /// Whether this server has committed transactions that the leader's history lacks.
+    /// Whether this server has committed transactions that the leader's log lacks.
     var losesTransactions = false
-    /// The ends of the epochs in the leader's history; nil for a ZooKeeper leader.
+    /// The ends of the epochs in the leader's log; nil for a ZooKeeper leader.
     var leaderEnds: EpochEnds?
     /// The members in NEWLEADER.
     var leaderMembers: Membership?
     /// Whether the ACKEPOCH on this connection asked for the leader's whole state.
     var asksForSnapshot = false
-    /// The last COMMIT received. Invariant: never behind `history.lastCommitted`.
+    /// The last COMMIT received. Invariant: never behind `log.lastCommitted`.
     var commitReceived: Zxid
     /// The last transaction acknowledged to this leader.
     var acknowledged: Zxid
@@ -77,8 +77,8 @@ struct Learner: Sendable {
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
         observes = !state.isVoter && state.memberships == nil
-        commitReceived = state.history.lastCommitted
-        acknowledged = state.history.lastCommitted
+        commitReceived = state.log.lastCommitted
+        acknowledged = state.log.lastCommitted
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod
         if !state.reachability.isZooKeeper(leader) {
@@ -254,7 +254,7 @@ struct Learner: Sendable {
 
 extension Learner {
     func checkInvariants(_ state: PeerState) throws(InvariantViolation) {
-        let history = state.history
+        let log = state.log
         try invariant(leader != state.id, "a server does not follow itself")
         try invariant(epoch ?? .min <= state.acceptedEpoch, "the leader's epoch is promised")
         guard case .broadcast(let epoch) = phase else {
@@ -262,9 +262,9 @@ extension Learner {
         }
         try invariant(epoch == state.currentEpoch, "a learner has entered its leader's epoch")
         try invariant(state.integrity == .trusted, "a synchronized learner has all its data")
-        try invariant(history.lastCommitted <= commitReceived, "only commits are delivered")
-        try invariant(commitReceived <= history.lastLogged, "only proposals are committed")
-        try invariant(acknowledged <= history.durable, "only durable proposals are acknowledged")
+        try invariant(log.lastCommitted <= commitReceived, "only commits are delivered")
+        try invariant(commitReceived <= log.lastLogged, "only proposals are committed")
+        try invariant(acknowledged <= log.durable, "only durable proposals are acknowledged")
         try invariant(waiting.isEmpty, "no packet waits after the synchronization")
     }
 }

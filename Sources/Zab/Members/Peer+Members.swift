@@ -56,7 +56,7 @@ extension Peer {
         guard let known = state.memberships else { return }
         // A server without data may still have the members of another ensemble, and restored data
         // may be a mistake. ZooKeeper servers would believe both. They ignore the version 0.
-        guard state.history.lastLogged > .zero, !state.isUntriedRestoration(state.end) else {
+        guard state.log.lastLogged > .zero, !state.isUntriedRestoration(state.end) else {
             var doubtful = known.committed
             doubtful.version = .zero
             return notification.config = doubtful.text

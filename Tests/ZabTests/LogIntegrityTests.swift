@@ -4,11 +4,11 @@ import Testing
 @testable import Zab
 
 /// Servers whose disk is empty or damaged (docs/internals/zab.md, "Integrity").
-@Suite struct HistoryIntegrityTests {
+@Suite struct LogIntegrityTests {
     static let uncounted = AckEpoch(currentEpoch: -1, ends: nil, needsSnapshot: true).data
 
     @Test func `an empty server and a damaged one take no part in votes`() {
-        for integrity in [HistoryIntegrity.empty, .mayHaveLost(bound: nil)] {
+        for integrity in [LogIntegrity.empty, .mayHaveLost(bound: nil)] {
             var server = PeerHarness(integrity: integrity)
             #expect(server.effects.notifications(to: 2).map(\.zxid) == [.untrusted])
             server.hear(.looking, for: 3, at: zxid(1, 1), epoch: 1, from: 3)
@@ -37,7 +37,7 @@ import Testing
         let decided = server.hear(.looking, answering: question, accepted: 3, from: 3)
         #expect(server.peer.state.integrity == .trusted)
         // It may have promised the others' highest epoch before it lost its disk.
-        #expect(decided.has(.saveAcceptedEpoch(4), before: .trustHistory))
+        #expect(decided.has(.saveAcceptedEpoch(4), before: .trustLog))
         #expect(decided.notifications(to: 2).last?.zxid == .zero)
     }
 
@@ -138,7 +138,7 @@ import Testing
     }
 
     @Test func `an emptied server does not lead, though its followers still believe in it`() {
-        for integrity in [HistoryIntegrity.empty, .mayHaveLost(bound: nil)] {
+        for integrity in [LogIntegrity.empty, .mayHaveLost(bound: nil)] {
             var server = PeerHarness(id: 3, integrity: integrity)
             server.hear(.following, for: 3, epoch: 1, round: 1, from: 1)
             server.hear(.following, for: 3, epoch: 1, round: 1, from: 2)
@@ -161,8 +161,8 @@ import Testing
         #expect(server.peer.state.integrity == .mayHaveLost(bound: nil))
         let effects = server.installSnapshot()
         let acknowledgement = QuorumPacket(.ack, zxid: zxid(5, 0))
-        #expect(effects.has(.saveCurrentEpoch(5), before: .trustHistory))
-        #expect(effects.has(.trustHistory, before: .sendToLeader(acknowledgement)))
+        #expect(effects.has(.saveCurrentEpoch(5), before: .trustLog))
+        #expect(effects.has(.trustLog, before: .sendToLeader(acknowledgement)))
         #expect(server.peer.state.integrity == .trusted)
     }
 
@@ -204,12 +204,12 @@ extension Vote {
 /// Servers that have lost something and know how far it reached (docs/internals/zab.md,
 /// "Integrity").
 @Suite struct HistoryEndTests {
-    private static let uncounted = HistoryIntegrityTests.uncounted
+    private static let uncounted = LogIntegrityTests.uncounted
 
     /// Of its five transactions two are left.
     static let damaged = PeerHarness(
         log: log(1, 1...2), accepted: 1, current: 1,
-        integrity: .mayHaveLost(bound: HistoryEnd(epoch: 1, zxid: zxid(1, 5))))
+        integrity: .mayHaveLost(bound: LogEnd(epoch: 1, zxid: zxid(1, 5))))
 
     @Test func `it never proposes itself, though others may still vote for it`() {
         var server = Self.damaged
@@ -301,10 +301,10 @@ extension Vote {
         #expect(server.peer.state.integrity != .trusted)
         let installed = server.installSnapshot()
         let acknowledgement = QuorumPacket(.ack, zxid: zxid(5, 0))
-        #expect(installed.has(.trustHistory, before: .sendToLeader(acknowledgement)))
+        #expect(installed.has(.trustLog, before: .sendToLeader(acknowledgement)))
         // With the new epoch and the old end of its history, it would support no candidate after a
         // crash.
-        #expect(installed.has(.trustHistory, before: .saveCurrentEpoch(5)))
+        #expect(installed.has(.trustLog, before: .saveCurrentEpoch(5)))
         #expect(server.peer.state.integrity == .trusted)
     }
 
@@ -321,7 +321,7 @@ extension Vote {
     @Test func `after a restart between the two connections it is not counted twice`() {
         var server = PeerHarness(
             log: log(1, 1...2), accepted: 5, current: 1,
-            integrity: .mayHaveLost(bound: HistoryEnd(epoch: 1, zxid: zxid(1, 5))))
+            integrity: .mayHaveLost(bound: LogEnd(epoch: 1, zxid: zxid(1, 5))))
         let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(server.discover(epoch: 5).contains(.sendToLeader(answer)))
     }
@@ -329,7 +329,7 @@ extension Vote {
     @Test func `an observer's word counts for nothing, with or without a known former end`() {
         var server = PeerHarness(
             id: 4, log: log(1, 1...2), accepted: 1, current: 1,
-            integrity: .mayHaveLost(bound: HistoryEnd(epoch: 1, zxid: zxid(1, 5))))
+            integrity: .mayHaveLost(bound: LogEnd(epoch: 1, zxid: zxid(1, 5))))
         let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(server.discover(epoch: 5).contains(.sendToLeader(answer)))
     }
@@ -378,7 +378,7 @@ extension Vote {
         }
         #expect(!votes.isEmpty && votes.allSatisfy { $0 == .untrusted })
         #expect(
-            leader.peer.state.integrity == .mayHaveLost(bound: HistoryEnd(epoch: 0, zxid: .zero)))
+            leader.peer.state.integrity == .mayHaveLost(bound: LogEnd(epoch: 0, zxid: .zero)))
     }
 
     @Test
@@ -395,7 +395,7 @@ extension Vote {
         #expect(leader.effects.contains(.saveLoss(through: zxid(1, 1))))
         #expect(
             leader.peer.state.integrity
-                == .mayHaveLost(bound: HistoryEnd(epoch: 1, zxid: zxid(1, 1))))
+                == .mayHaveLost(bound: LogEnd(epoch: 1, zxid: zxid(1, 1))))
     }
 
     @Test func `doubt is noted once, and alone it helps nobody`() {
