@@ -105,7 +105,7 @@ package final class RecoveryCoordinator: Sendable {
         // its transactions would be lost.
         let first = if case .wouldLose(let lost) = hold { lost.common } else { Zxid.zero }
         queue.run {
-            let lost = self.lostWrites(after: first, through: end)
+            let lost = self.writesAtStake(after: first, through: end)
             let report = RecoveryReport(
                 node: node, hold: hold, end: end, lost: lost.transactions, writesByPath: lost.byPath
             )
@@ -116,8 +116,8 @@ package final class RecoveryCoordinator: Sendable {
         }
     }
 
-    private func lostWrites(after first: Zxid, through end: Zxid) -> LostWrites {
-        var lost = LostWrites()
+    private func writesAtStake(after first: Zxid, through end: Zxid) -> WritesAtStake {
+        var lost = WritesAtStake()
         do throws(StorageError) {
             _ = try directory.auditLogs { record throws(StorageError) in
                 // A stop waits for this queue, and the logs may be long.

@@ -1,7 +1,7 @@
 import Jute
 
 /// Collects what a recovery report says about the transactions that a held member would lose.
-struct LostWrites {
+struct WritesAtStake {
     private static let maxTransactions: Int = 1_000
     private static let maxPathsPerTransaction: Int = 10
     private static let maxRows: Int = 50

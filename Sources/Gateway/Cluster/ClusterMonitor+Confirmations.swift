@@ -6,7 +6,7 @@ import NodeCore
 import Replica
 import ZnodeTree
 
-// For changes that every member must obey, such as a revocation.
+// For changes that every member must have applied, such as a revocation.
 
 extension ClusterMonitor {
     /// The members that have not reported in time that they have applied a transaction. Reports come
