@@ -19,8 +19,7 @@ enum ErrorHints {
             !call.headers.contains("If-None-Match"), !call.query.contains("until")
         else { return false }
         // The read of an entry waits for its turn.
-        let isOfQueue = ["/v1/locks/", "/v1/elections/"].contains(
-            where: call.match.resource.address.hasPrefix)
+        let isOfQueue = call.match.resource.traits.contains(.onQueue)
         return !isOfQueue || EntryName.isShared(call.path.name) == nil
     }
 
@@ -41,7 +40,7 @@ enum ErrorHints {
 
     /// For `method-not-allowed`.
     static func methodHint(_ method: HTTPMethod, of resource: Resource) -> String? {
-        method == .delete && resource.address == "/v1/documents/{path}"
+        method == .delete && resource.traits.contains(.document)
             ? "To delete a document, send DELETE /v1/znodes/PATH?recursive=true." : nil
     }
 

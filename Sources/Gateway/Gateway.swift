@@ -268,7 +268,7 @@ package final class Gateway: HTTPHandler {
     private func schedule(_ call: Call) throws(Problem) -> Reply {
         if let session = call.session {
             // A client may always end its session.
-            if call.method != .delete || call.match.resource.address != "/v1/sessions/{id}" {
+            if !call.match.traits.contains(.endsSession) {
                 try sessionRights.require(session, call)
             }
             node.touch(session)
@@ -369,8 +369,7 @@ package final class Gateway: HTTPHandler {
     // MARK: Answers
 
     private func answerOptions(_ call: Call) throws(Problem) -> HTTPResponse {
-        // HAProxy checks health with this method.
-        if call.match.resource.address == "/readyz",
+        if call.match.resource.traits.contains(.readiness),
             !call.headers.contains("Access-Control-Request-Method")
         {
             _ = try handlers.health.ready(call)

@@ -15,6 +15,8 @@ package final class Resource: Sendable {
     /// The methods, in the order of the header `Allow`. HEAD and OPTIONS are not in this list: a
     /// resource with GET also has HEAD, and every resource has OPTIONS.
     package let operations: [Operation]
+    /// The traits of all operations together.
+    let traits: Traits
     fileprivate let pattern: RoutePattern
 
     init(
@@ -24,6 +26,7 @@ package final class Resource: Sendable {
         self.address = address
         self.metric = metric
         self.operations = operations
+        traits = operations.reduce([]) { $0.union($1.traits) }
         pattern = RoutePattern(address, parameter)
     }
 
@@ -184,6 +187,21 @@ extension Resource {
         static let file: Traits = Traits(rawValue: 1 << 22)
         /// The query is meant for the page, and may have any parameters.
         static let ignoresQuery = Traits(rawValue: 1 << 20)
+        /// A health check.
+        static let probe: Traits = Traits(rawValue: 1 << 24)
+        /// Tells whether the node is ready, also to OPTIONS, with which HAProxy checks health.
+        static let readiness: Traits = Traits(rawValue: 1 << 25)
+        /// Opens or ends a session.
+        static let opensSession: Traits = Traits(rawValue: 1 << 26)
+        static let endsSession: Traits = Traits(rawValue: 1 << 27)
+        /// A write whose second copy does no harm.
+        static let repeatable: Traits = Traits(rawValue: 1 << 28)
+        /// A read that continues from the cursor in the parameter `since`, or else begins now.
+        static let continues: Traits = Traits(rawValue: 1 << 29)
+        /// A read whose work grows with the subtree.
+        static let walks: Traits = Traits(rawValue: 1 << 30)
+        /// Has the parameter `consistency`, but reads no znodes. Not every node of 0.8 accepts it here.
+        static let besideTree: Traits = Traits(rawValue: 1 << 31)
     }
 }
 

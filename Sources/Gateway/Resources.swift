@@ -66,7 +66,8 @@ extension Resource {
         Resource(
             "/v1/outcomes/{key}", metric: "outcomes",
             .get({ $0.outcomes.readOutcome }, parameters: [], traits: .unconditional),
-            .delete({ $0.outcomes.cancelKey }, parameters: [], traits: .unconditional)),
+            .delete(
+                { $0.outcomes.cancelKey }, parameters: [], traits: [.unconditional, .repeatable])),
         Resource(
             "/v1/quotas/{path}", metric: "quotas",
             .get(
@@ -84,12 +85,12 @@ extension Resource {
             .get(
                 { $0.explorer.search },
                 parameters: ["name", "limit", "cursor", "consistency", "maxStale"],
-                traits: .unconditional)),
+                traits: [.unconditional, .walks])),
         Resource(
             "/v1/sizes/{path}", metric: "sizes",
             .get(
                 { $0.explorer.measureSubtree }, parameters: ["limit", "consistency", "maxStale"],
-                traits: .unconditional)),
+                traits: [.unconditional, .walks])),
         Resource(
             "/v1/targets/{path}", metric: "targets",
             .get(
@@ -102,16 +103,23 @@ extension Resource {
             "/v1/sessions", metric: "sessions",
             .get(
                 { $0.sessions.listSessions }, parameters: ["consistency", "maxStale"],
-                traits: .administrative),
-            .post({ $0.sessions.openSession }, parameters: [], traits: [.json, .unconditional])),
+                traits: [.administrative, .besideTree]),
+            .post(
+                { $0.sessions.openSession }, parameters: [],
+                traits: [.json, .unconditional, .opensSession, .repeatable])),
         Resource(
             "/v1/sessions/{id}", metric: "session",
-            .get({ $0.sessions.readSession }, parameters: ["consistency", "maxStale"]),
-            .delete({ $0.sessions.closeSession }, parameters: [], traits: .unconditional)),
+            .get(
+                { $0.sessions.readSession }, parameters: ["consistency", "maxStale"],
+                traits: .besideTree),
+            .delete(
+                { $0.sessions.closeSession }, parameters: [],
+                traits: [.unconditional, .endsSession, .repeatable])),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
             .post(
-                { $0.sessions.keepSessionAlive }, parameters: [], traits: [.unconditional, .renews])
+                { $0.sessions.keepSessionAlive }, parameters: [],
+                traits: [.unconditional, .renews, .repeatable])
         ),
         lockQueueResource(.lock, "/v1/locks/{path}", metric: "locks"),
         lockQueueResource(.election, "/v1/elections/{path}", metric: "elections"),
@@ -125,7 +133,7 @@ extension Resource {
                 parameters: [
                     "path", "scope", "types", "since", "limit", "include", "credentials", "wait",
                 ],
-                traits: [.waits, .severalPaths, .unconditional, .publishable])),
+                traits: [.waits, .severalPaths, .unconditional, .publishable, .continues])),
         Resource(
             "/v1/history", metric: "history",
             .get(
@@ -133,7 +141,7 @@ extension Resource {
                 parameters: [
                     "path", "scope", "since", "limit", "cursor", "consistency", "maxStale",
                 ],
-                traits: [.administrative, .forOwners, .unconditional])),
+                traits: [.administrative, .forOwners, .unconditional, .besideTree])),
         Resource(
             "/v1/undo", metric: "undo",
             .post(
@@ -168,10 +176,12 @@ extension Resource {
 
         Resource(
             "/livez", metric: "livez",
-            .get({ $0.health.live }, parameters: ["verbose"], traits: [.open, .essential])),
+            .get({ $0.health.live }, parameters: ["verbose"], traits: [.open, .essential, .probe])),
         Resource(
             "/readyz", metric: "readyz",
-            .get({ $0.health.ready }, parameters: ["verbose"], traits: [.open, .essential])),
+            .get(
+                { $0.health.ready }, parameters: ["verbose"],
+                traits: [.open, .essential, .probe, .readiness])),
         Resource(
             "/metrics", metric: "metrics",
             .get({ $0.metrics.readMetrics }, parameters: [], traits: .essential)),
@@ -189,7 +199,8 @@ extension Resource {
             .get({ $0.cluster.readTimeline }, traits: .forMembers)),
         Resource(
             "/v1/cluster/members", metric: "members",
-            .get({ $0.memberChanges.readMembers }, parameters: ["consistency"]),
+            .get(
+                { $0.memberChanges.readMembers }, parameters: ["consistency"], traits: .besideTree),
             .post({ $0.memberChanges.addMember }, parameters: [], traits: [.json, .administrative])),
         Resource(
             "/v1/cluster/members/{member}", metric: "member",
@@ -345,6 +356,8 @@ extension Resource {
             .post(
                 { all in { call throws(Problem) in try all.locks.joinQueue(kind, call) } },
                 parameters: ["wait"], traits: [.waits, .json, .unconditional, .onQueue]),
-            .delete({ $0.locks.leaveQueue }, parameters: [], traits: [.unconditional, .onEntry]))
+            .delete(
+                { $0.locks.leaveQueue }, parameters: [],
+                traits: [.unconditional, .onEntry, .repeatable]))
     }
 }

@@ -10,7 +10,14 @@ package struct RouteSummary: Sendable {
     package let uploads: Bool
     /// Whether it is a file of the dashboard or a health check, which is the same for every client.
     package let isImpersonal: Bool
-    /// Whether a read can ask for a certain freshness.
+    package let isProbe: Bool
+    package let isOfDocument: Bool
+    package let opensSession: Bool
+    /// Whether a second copy of this write does no harm.
+    package let isRepeatable: Bool
+    /// Whether the read continues from the cursor in the parameter `since`.
+    package let hasCursor: Bool
+    /// Whether it reads the tree, and can ask for a certain freshness.
     package let hasConsistency: Bool
     /// Whether its work grows with the data, so that a healthy node may be silent for long.
     package let mayTakeLong: Bool
@@ -26,11 +33,15 @@ package struct RouteSummary: Sendable {
         acceptsKey = traits.contains(.keyed)
         onlyReads = method == .get || method == .options || traits.contains(.onlyReads)
         uploads = traits.contains(.uploads)
-        isImpersonal = traits.contains(.file) || traits.isSuperset(of: [.open, .essential])
-        hasConsistency = operation?.parameters.contains("consistency") == true
-        mayTakeLong =
-            !traits.isDisjoint(with: [.administrative, .planned])
-            || ["/v1/search/{path}", "/v1/sizes/{path}"].contains(address)
+        isImpersonal = !traits.isDisjoint(with: [.file, .probe])
+        isProbe = resource?.traits.contains(.probe) == true
+        isOfDocument = resource?.traits.contains(.document) == true
+        opensSession = resource?.traits.contains(.opensSession) == true
+        isRepeatable = traits.contains(.repeatable)
+        hasCursor = traits.contains(.continues)
+        hasConsistency =
+            operation?.parameters.contains("consistency") == true && !traits.contains(.besideTree)
+        mayTakeLong = !traits.isDisjoint(with: [.administrative, .planned, .walks])
         // The node refuses a malformed wait at once.
         wait =
             traits.contains(.waits)

@@ -79,10 +79,9 @@ struct Forwarding: Sendable {
                 header: "Via", "\(head.isVersion10 ? "1.0" : "1.1") aviary-proxy")
         }
         // The answer is "ready" if any node is, and a health check must not wait for that.
-        limit =
-            ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
+        limit = route.isProbe ? .zero : timeout + (route.wait ?? .zero)
         worksWithoutLogin = route.isImpersonal
-        isOfEvents = route.address == "/v1/events"
+        isOfEvents = route.hasCursor
         if Self.lacksConsistency(route, query) {
             request = request.with(parameter: "consistency", "linearizable")
         }
@@ -95,14 +94,14 @@ struct Forwarding: Sendable {
         {
             isFromExactView = tags.allSatisfy(\.isOfExactView)
         }
-        if route.address == "/v1/documents/{path}", head.method != .options,
+        if route.isOfDocument, head.method != .options,
             !query.contains("values"), !isFromExactView,
             body.firstRange(of: #":{".":"#.utf8) == nil
         {
             request = request.with(parameter: "values", "exact")
         }
         // A node prefers the parameter to the header. It explains why a new session has none.
-        if let stated = try query.text("timeout"), route.address != "/v1/sessions" {
+        if let stated = try query.text("timeout"), !route.opensSession {
             request = request.with(parameter: "timeout", nil).with(
                 header: "Request-Timeout", stated)
         }
@@ -127,7 +126,8 @@ struct Forwarding: Sendable {
 
     /// The request that continues a wait which a node may have ended early; nil if the answer has news,
     /// or if the time is over.
-    func restOfWait(_ sent: Request, after answer: Answer, now: ContinuousClock.Instant) -> Request? {
+    func restOfWait(_ sent: Request, after answer: Answer, now: ContinuousClock.Instant) -> Request?
+    {
         guard manner == .read, let (start, length) = sent.timedWait, now - start < length,
             answer.stream == nil
         else { return nil }
@@ -142,12 +142,10 @@ struct Forwarding: Sendable {
     }
 
     /// Whether the client has chosen nothing for a read of the tree. A node of 0.8 would then answer from
-    /// its own state. It refuses the parameter for the history and for sessions.
+    /// its own state.
     private static func lacksConsistency(_ route: RouteSummary, _ query: Query) -> Bool {
         route.hasConsistency && !query.contains("consistency") && !query.contains("maxStale")
             && !query.contains("at")
-            && !["/v1/cluster", "/v1/history", "/v1/sessions"].contains(
-                where: route.address.hasPrefix)
     }
 
     /// Some refusals, such as `no-outcome`, may end later, but not at another node. The client decides
@@ -169,11 +167,7 @@ struct Forwarding: Sendable {
             return .newKey(mayUseSlot: !hasCredentials)
         }
         // The client of a lock's POST must know of a lost copy, and confirm with another POST.
-        let isRelease =
-            head.method == .delete
-            && ["/v1/locks", "/v1/elections", "/v1/outcomes"].contains(
-                where: route.address.hasPrefix)
-        return isRelease || route.address.hasPrefix("/v1/sessions") ? .harmless : .once
+        return route.isRepeatable ? .harmless : .once
     }
 
     private static func statedTimeout(_ head: HTTPRequestHead, _ query: Query) throws(Problem)
