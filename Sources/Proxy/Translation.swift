@@ -90,13 +90,15 @@ struct Translation {
 
     /// A node cannot know why a request lacks the login.
     private func explainedBody(of answer: Answer) -> [UInt8] {
-        let key = Array(#""detail":""#.utf8)
-        guard answer.status == 401, let place = answer.body.firstRange(of: key)?.upperBound else {
-            return answer.body
-        }
+        // The page of a balancer is no problem document, and stays as it is.
+        guard answer.status == 401, case .object(var problem)? = try? JSONParser.parse(answer.body),
+            let place = problem.members.firstIndex(where: { $0.key.elementsEqual("detail".utf8) }),
+            let detail = problem.members[place].value.text
+        else { return answer.body }
+        problem.members[place].value = .text("\(withheld?.explanation ?? refusedLogin) \(detail)")
         var json = JSONWriter()
-        json.string((withheld?.explanation ?? refusedLogin) + " ")
-        return answer.body[..<place] + json.bytes.dropFirst().dropLast() + answer.body[place...]
+        JSONValue.object(problem).write(to: &json)
+        return json.bytes + [UInt8(ascii: "\n")]
     }
 
     private var refusedLogin: String {

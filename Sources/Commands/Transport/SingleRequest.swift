@@ -6,8 +6,11 @@ package import TLS
 package struct SingleRequest: Sendable {
     private let transport: SocketTransport
 
-    package init(tls: TLSContext?, checksServer: Bool = true) {
-        transport = SocketTransport(tls: tls, checksServer: checksServer)
+    /// The error for a refused certificate names `certificateOptions`, or those of the commands.
+    package init(tls: TLSContext?, checksServer: Bool = true, certificateOptions: String? = nil) {
+        var transport = SocketTransport(tls: tls, checksServer: checksServer)
+        if let certificateOptions { transport.certificateOptions = certificateOptions }
+        self.transport = transport
     }
 
     /// - Returns: The body of an answer with the status 200.

@@ -5,6 +5,8 @@ import TLS
 /// The transport of the commands. It uses the node's own libraries, and can send and receive files.
 struct SocketTransport: AviaryTransport {
     let tls: TLSContext?
+    /// The options with which the user can mend a refused certificate.
+    var certificateOptions: String = "--cacert and --cert"
     private let checksServer: Bool
     private let pool: ConnectionPool
     private let renewalPool: ConnectionPool
@@ -41,7 +43,8 @@ struct SocketTransport: AviaryTransport {
         case .failure(let failure) where failure.stage == .refusedCertificate:
             let reason = failure.reason.trimmingCharacters(in: [" ", "."])
             return .failure(
-                TransportFailure(stage: failure.stage, reason: reason + "; see --cacert and --cert")
+                TransportFailure(
+                    stage: failure.stage, reason: "\(reason); see \(certificateOptions)")
             )
         case let outcome:
             return outcome

@@ -44,14 +44,14 @@ enum IssuerClient {
         // Many issuers build their own URL from Host, so this field must not get a port that the URL lacks.
         var headers = ["Host": address.authority, "User-Agent": "aviary/\(Aviary.version)"]
         headers["Authorization"] = token.map { "Bearer " + $0 }
-        let call = SingleRequest(tls: try TLSContext(TLSContext.Settings(authorities: authorities)))
+        let call = SingleRequest(
+            tls: try TLSContext(TLSContext.Settings(authorities: authorities)),
+            certificateOptions: "--issuer-ca")
         do {
             return try await call.get(
                 address.target, at: address.origin, headers: headers, within: .seconds(5))
         } catch {
-            throw SetUpError(
-                String("\(error)".replacing("--cacert and --cert", with: "--issuer-ca").prefix(500))
-            )
+            throw SetUpError(String("\(error)".prefix(500)))
         }
     }
 }
