@@ -85,8 +85,9 @@ let package = Package(
 
         // Certificates and encrypted streams; the only target that touches GnuTLS.
         .target(name: "TLS", dependencies: ["CGnuTLS", "Text"], swiftSettings: strict),
-        // GnuTLS, from Debian's libgnutls28-dev.
+        // The checks of a JSON Web Token.
         .target(name: "JWT", dependencies: ["JSON", "TLS"], swiftSettings: strict),
+        // GnuTLS, from Debian's libgnutls28-dev.
         .systemLibrary(
             name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
         // SASL with Kerberos, for ZooKeeper's clients; the only target that touches GSSAPI.
