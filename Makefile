@@ -287,7 +287,7 @@ lint: ## Run the linters and the type checkers of all languages.
 	swift format lint --strict --parallel -r $(SOURCES)
 	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
 	if grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
-		Sources/{NodeCore,Replica,Zab,ClientProtocol}; then exit 1; fi
+		Sources/{History,NodeCore,Replica,Zab,ClientProtocol}; then exit 1; fi
 	scripts/lint
 	scripts/check-references
 

@@ -394,7 +394,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "HistoryTests",
-            dependencies: ["History", "Jute", "Simulation", "Storage", "ZnodeTree", logging],
+            dependencies: ["History", "Jute", "Node", "Simulation", "Storage", "ZnodeTree", logging],
             swiftSettings: strict),
         .testTarget(
             name: "DataToolsTests",

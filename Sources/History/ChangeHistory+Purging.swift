@@ -1,4 +1,3 @@
-import Dispatch
 import Jute
 import Logging
 package import Storage
@@ -7,7 +6,7 @@ import Synchronization
 extension ChangeHistory {
     /// Removes the oldest files if the history is older or larger than the policy allows.
     package func purge(now: Duration) {
-        writer.sync { _ = removeOld(retention, now: now) }
+        writer.runAndWait { _ = removeOld(retention, now: now) }
     }
 
     /// Removes the oldest files so that a snapshot fits on the disk. Removes nothing if the snapshot
@@ -19,7 +18,7 @@ extension ChangeHistory {
     ///   - now: Time since 1970.
     /// - Returns: Whether the history has become shorter.
     package func freeSpace(for bytes: Int, spare: Int, now: Duration) -> Bool {
-        writer.sync {
+        writer.runAndWait {
             // Otherwise the unwritten part would take the space again.
             write()
             var policy = retention
@@ -41,7 +40,7 @@ extension ChangeHistory {
     ///
     /// - Throws: `.disk`.
     package func reclaimableBytes(keeping kept: Int) throws(StorageError) -> Int {
-        try writer.sync {
+        try writer.runAndWait {
             Result { () throws(StorageError) in
                 try files.bytes(keeping: kept, before: state.withLock { $0.base }).spare
             }
@@ -53,7 +52,7 @@ extension ChangeHistory {
     /// - Returns: Whether the history has become shorter.
     /// - Throws: `.disk`.
     package func shorten(by bytes: Int, now: Duration) throws(StorageError) -> Bool {
-        try writer.sync {
+        try writer.runAndWait {
             Result { () throws(StorageError) in
                 let all = try files.bytes(keeping: 0, before: state.withLock { $0.base }).all
                 var policy = retention

@@ -43,9 +43,9 @@ extension ChangeHistory {
         var hasHole = false
         var lacksSpace = false
         /// When this node last lost a part of its history.
-        var lostAt: ContinuousClock.Instant?
+        var lostAt: Duration?
         /// When this node last printed that it has discarded transactions.
-        var reportedLossAt: ContinuousClock.Instant?
+        var reportedLossAt: Duration?
         /// How often this node has found out that a part of its history was wrong or never
         /// committed. Events from this part may already have been sent.
         var revocations = 0
@@ -71,17 +71,17 @@ extension ChangeHistory {
         }
 
         /// Raises the floor, because history before `zxid` is missing or may be missing.
-        mutating func raiseFloor(before zxid: Zxid) {
+        mutating func raiseFloor(before zxid: Zxid, now: Duration) {
             filesFloor = zxid
             hasHole = true
             lacksSpace = false
-            lostAt = .now
+            lostAt = now
         }
 
         /// Requests that the whole window is written again, even if the files already have parts of
         /// it.
-        mutating func requestRewrite() {
-            raiseFloor(before: base)
+        mutating func requestRewrite(now: Duration) {
+            raiseFloor(before: base, now: now)
             restartsAt = base
             written = base
             unwritten = windowSize

@@ -1,5 +1,4 @@
 import DequeModule
-import Dispatch
 package import Jute
 package import Logging
 package import Storage
@@ -29,23 +28,15 @@ package final class ChangeHistory: Sendable {
     let state: Mutex<State>
     /// Must be used only on the queue `writer`.
     var files: HistoryFiles {
-        #if DEBUG
-            dispatchPrecondition(condition: .onQueue(writer))
-        #endif
+        writer.assertIsCurrent()
         return uncheckedFiles
     }
     private nonisolated(unsafe) let uncheckedFiles: HistoryFiles
     let listing: Mutex<Listing>
-    let writer = DispatchQueue(label: "aviary.history", qos: .utility)
-    /// Runs short reads, and the beginning of long ones. Like the other queues, it runs one read at
-    /// a time, because each read may need a whole file in memory.
-    let reader = DispatchQueue(label: "aviary.history.read", qos: .userInitiated)
-    /// Runs long reads.
-    let longReader = DispatchQueue(label: "aviary.history.read.long", qos: .utility)
-    /// Runs long reads that administrators have requested, for example for a rollback.
-    let urgentReader = DispatchQueue(label: "aviary.history.read.urgent", qos: .userInitiated)
-    /// Like `reader`, but for event streams, so that they do not wait for reads of earlier states.
-    let feeder = DispatchQueue(label: "aviary.history.feed", qos: .userInitiated)
+    let queues: HistoryQueues
+    var writer: any WorkQueue { queues.writer }
+    /// The time on the history's clock.
+    package var now: Duration { queues.clock() }
     /// Where the last exported piece ended.
     let lastExport = Mutex<(path: String, place: HistoryPosition, offset: Int)?>(nil)
     /// The content of the file that was read last, cached for a while.
@@ -88,13 +79,15 @@ package final class ChangeHistory: Sendable {
     ///     the history has a hole.
     ///   - retention: How much history to keep on the disk.
     ///   - windowBytes: How much history to keep in memory.
+    ///   - queues: Where the disk is written and read.
     ///   - logger: Logs errors of the disk.
     package init(
         _ files: HistoryFiles, from snapshot: Zxid, retention: RetentionPolicy,
-        windowBytes: Int = 32 << 20, logger: Logger
+        windowBytes: Int = 32 << 20, queues: HistoryQueues, logger: Logger
     ) {
         disk = files.disk
         self.retention = retention
+        self.queues = queues
         self.logger = logger
         windowLimit = windowBytes
         uncheckedFiles = files
@@ -143,12 +136,12 @@ package final class ChangeHistory: Sendable {
         // Transactions that arrive during the delay are written together. No request waits for this
         // write.
         if mustWrite {
-            writer.asyncAfter(deadline: .now() + Self.writeDelay) { self.keepWriting() }
+            writer.run(after: Self.writeDelay) { self.keepWriting() }
         }
     }
 
-    private static let writeDelay = DispatchTimeInterval.milliseconds(100)
-    private static let retryDelay = DispatchTimeInterval.seconds(2)
+    private static let writeDelay = Duration.milliseconds(100)
+    private static let retryDelay = Duration.seconds(2)
 
     /// Whether clients' writes should wait until more of the history is on the disk. After a failed
     /// write of the history, this is false until a write succeeds.
@@ -159,7 +152,7 @@ package final class ChangeHistory: Sendable {
     /// Blocks the calling thread while the disk catches up. A start calls this, because it applies
     /// the log faster than the history is written, and has no clients that it could slow down.
     package func waitIfBehind() {
-        if isBehind { writer.sync { write() } }
+        if isBehind { writer.runAndWait { write() } }
     }
 
     /// Whether a part of the history would soon be lost if clients continued to write, or the disk
@@ -202,7 +195,7 @@ package final class ChangeHistory: Sendable {
         }
         // Writes without a delay: if the node crashed before this write, the next start would not
         // notice the hole.
-        writer.async { self.write() }
+        writer.run { self.write() }
     }
 
     /// If the window (the history in memory) is too large, removes its oldest transactions that are
@@ -225,11 +218,11 @@ package final class ChangeHistory: Sendable {
             state.base = first.zxid
             if isOnDisk { continue }
             state.unwritten -= size
-            if state.reportedLossAt.map({ .now - $0 > .seconds(60) }) ?? true {
-                state.reportedLossAt = .now
+            if state.reportedLossAt.map({ now - $0 > .seconds(60) }) ?? true {
+                state.reportedLossAt = now
                 logger.error("the disk is slow or full: the history before \(first.zxid) is lost")
             }
-            state.requestRewrite()
+            state.requestRewrite(now: now)
             // Each loss undoes the write in progress. Without a margin, every new transaction would
             // cause a loss, and the disk would never catch up.
             maxQueueLength = limit / 4 * 3
@@ -241,7 +234,7 @@ package final class ChangeHistory: Sendable {
     package var isMissingPart: Bool {
         state.withLock { state in
             guard state.hasHole, let lostAt = state.lostAt else { return false }
-            return ContinuousClock.now - lostAt < .seconds(600)
+            return now - lostAt < .seconds(600)
         }
     }
 
@@ -250,14 +243,14 @@ package final class ChangeHistory: Sendable {
     /// Writes, and plans the next write if more has arrived. Other work on the queue runs in between.
     private func keepWriting() {
         write()
-        let delay = state.withLock { state -> DispatchTimeInterval? in
+        let delay = state.withLock { state -> Duration? in
             if state.isClosed || state.isRetryDue { return nil }
             state.isWriterBusy =
                 state.restartsAt != nil || state.window.last?.zxid ?? .zero > state.written
             guard state.isWriterBusy else { return nil }
             return state.unwritten.total > Batch.maxBytes ? .seconds(0) : Self.writeDelay
         }
-        if let delay { writer.asyncAfter(deadline: .now() + delay) { self.keepWriting() } }
+        if let delay { writer.run(after: delay) { self.keepWriting() } }
     }
 
     /// Writes the transactions that were applied before this call. It does not wait for later ones,
@@ -345,7 +338,7 @@ package final class ChangeHistory: Sendable {
     /// of the history in memory is available, until this part has been written again.
     func writingFailed(_ error: StorageError) {
         let (wasFailing, isRetryDue) = state.withLock { state in
-            state.requestRewrite()
+            state.requestRewrite(now: now)
             state.isWriterBusy = true
             defer { (state.hasFailed, state.isRetryDue) = (true, true) }
             return (state.hasFailed, state.isRetryDue)
@@ -353,7 +346,7 @@ package final class ChangeHistory: Sendable {
         if !wasFailing { logger.error("the history cannot be written: \(error)") }
         // A retry is already planned, and will write everything that is waiting.
         if isRetryDue { return }
-        writer.asyncAfter(deadline: .now() + ChangeHistory.retryDelay) {
+        writer.run(after: ChangeHistory.retryDelay) {
             self.state.withLock { $0.isRetryDue = false }
             self.keepWriting()
         }
@@ -361,7 +354,7 @@ package final class ChangeHistory: Sendable {
 
     /// Stops writing.
     package func close() {
-        writer.sync { state.withLock { $0.isClosed = true } }
+        writer.runAndWait { state.withLock { $0.isClosed = true } }
     }
 
     /// Makes the history up to `zxid` durable. Must be called before a snapshot replaces the log.
@@ -371,7 +364,7 @@ package final class ChangeHistory: Sendable {
     /// - Parameter zxid: The last transaction to make durable. All transactions up to this zxid
     ///   must have been applied.
     package func sync(through zxid: Zxid) {
-        writer.sync {
+        writer.runAndWait {
             write()
             // `files.sync` marks the files as complete. So it must not be called after a failed
             // write, when they are incomplete.

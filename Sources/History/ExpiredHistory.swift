@@ -1,4 +1,3 @@
-import Dispatch
 import Jute
 import Storage
 import Synchronization
@@ -51,7 +50,7 @@ extension ChangeHistory {
         } complete: { result in
             // After a failure, even the first transaction is too young.
             guard case .success(let found) = result else { return complete() }
-            self.writer.async {
+            self.writer.run {
                 self.write()
                 let expired = self.state.withLock { state -> ExpiredHistory? in
                     guard state.revocations == revocations else { return nil }

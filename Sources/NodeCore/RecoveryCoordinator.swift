@@ -162,12 +162,12 @@ package final class RecoveryCoordinator: Sendable {
             throw error
         }
         // After a moment, so that the administrator gets an answer first.
-        queue.run(after: 200) { self.restartNow() }
+        queue.run(after: .milliseconds(200)) { self.restartNow() }
         return nil
     }
 
     func pollForFlag() {
-        queue.run(after: 1_000) { [weak self] in
+        queue.run(after: .seconds(1)) { [weak self] in
             guard let self, !isStopped.load(ordering: .relaxed) else { return }
             do throws(StorageError) {
                 try checkForFlag()
@@ -248,7 +248,8 @@ package final class RecoveryCoordinator: Sendable {
         let path = dataDirectory + "/recovery.audit"
         let isNew = try !disk.exists(path)
         let file = try disk.open(path, isNew ? .create : .update)
-        let text = "\(threads.wallClock.milliseconds) \(String(line.map { $0.isNewline ? " " : $0 }))"
+        let text =
+            "\(threads.wallClock.milliseconds) \(String(line.map { $0.isNewline ? " " : $0 }))"
         try file.write(Array((text + "\n").utf8), at: try file.size())
         try file.sync()
         if isNew { try disk.syncDirectory(dataDirectory) }

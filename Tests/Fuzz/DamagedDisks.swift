@@ -87,7 +87,7 @@ struct DamagedDisks {
                 try HistoryFiles(
                     in: "data/" + ChangeHistory.folderName, of: identity, through: committed,
                     on: disk),
-                from: start, retention: RetentionPolicy(), windowBytes: 1_000,
+                from: start, retention: RetentionPolicy(), windowBytes: 1_000, queues: .real(),
                 logger: logger)
         }
         guard let history = opened.history else { return }

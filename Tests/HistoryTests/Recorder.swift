@@ -1,6 +1,7 @@
 import History
 import Jute
 import Logging
+import Node
 import Simulation
 import Storage
 import Testing
@@ -35,7 +36,7 @@ final class Recorder {
             try HistoryFiles(
                 in: "/data/history", of: StorageIdentity(history: owner, node: 1, disk: 1),
                 through: committed, on: disk, segmentBytes: segmentBytes),
-            from: snapshot, retention: retention, windowBytes: windowBytes,
+            from: snapshot, retention: retention, windowBytes: windowBytes, queues: .real(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 

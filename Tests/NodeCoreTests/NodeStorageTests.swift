@@ -42,7 +42,7 @@ private final class Queues: NodeThreads {
             start, committed, identity throws(StorageError) in
             ChangeHistory(
                 try HistoryFiles(in: "history", of: identity, through: committed, on: disk),
-                from: start, retention: RetentionPolicy(), logger: logger)
+                from: start, retention: RetentionPolicy(), queues: .real(), logger: logger)
         }
     }
 

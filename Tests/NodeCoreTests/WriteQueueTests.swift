@@ -1,6 +1,7 @@
 import Dispatch
 import Jute
 import Logging
+import Node
 import Replica
 import Simulation
 import Testing
@@ -11,6 +12,7 @@ import ZnodeTree
 @testable import Storage
 
 @Suite struct WriteQueueTests {
+    private let writer = DispatchQueue(label: "writer")
     private let history: ChangeHistory
     private let queue: WriteQueue
     private let large = Write.create(
@@ -23,13 +25,16 @@ import ZnodeTree
             on: MemoryDisk())
         history = ChangeHistory(
             files, from: .zero, retention: RetentionPolicy(), windowBytes: 1_000,
+            queues: HistoryQueues(
+                writer: writer, reader: writer, longReader: writer, urgentReader: writer,
+                feeder: writer, clock: { .zero }),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         queue = WriteQueue(history)
     }
 
     /// Adds a value to the history, which cannot write it until its writer is resumed.
     private func fallBehind(by bytes: Int) {
-        history.writer.suspend()
+        writer.suspend()
         var tree = DataTree()
         let txn = Txn.setData(path: .root, data: [UInt8](repeating: 1, count: bytes), version: 1)
         let header = TxnHeader(session: .none, cxid: 0, zxid: zxid, time: 0, type: txn.type)
@@ -45,7 +50,7 @@ import ZnodeTree
         queue.release(now: 1)
         #expect(!isSubmitted)
 
-        history.writer.resume()
+        writer.resume()
         history.sync(through: zxid)
         queue.release(now: 2)
         #expect(isSubmitted)
@@ -61,7 +66,7 @@ import ZnodeTree
         }
         queue.release(now: 1)
         #expect(areSubmitted == expected)
-        history.writer.resume()
+        writer.resume()
         history.close()
     }
 }

@@ -1,5 +1,4 @@
 import DequeModule
-import Dispatch
 package import Jute
 import Logging
 import Storage
@@ -20,9 +19,9 @@ extension ChangeHistory {
     ) {
         // The piece is copied from the files, record by record, because a single transaction may be
         // too large for the memory. So all transactions must first be written to the files.
-        writer.async {
+        writer.run {
             self.write()
-            self.reader.async { complete(self.piece(after: place, through: limit)) }
+            self.queues.reader.run { complete(self.piece(after: place, through: limit)) }
         }
     }
 
@@ -136,7 +135,7 @@ extension ChangeHistory {
     /// The missing part of the history, which other members may have; nil if no part is missing.
     package var hole: Hole? {
         guard let through = state.withLock({ $0.hasHole ? $0.filesFloor : nil }) else { return nil }
-        let before = writer.sync {
+        let before = writer.runAndWait {
             // If the file after the hole does not exist yet, `write` creates it and updates
             // `files.older`.
             write()
@@ -171,7 +170,7 @@ extension ChangeHistory {
 
     /// Runs `body` on the writer's queue. Returns nil if `body` throws.
     private func runOnWriterQueue<Answer>(_ body: () throws(StorageError) -> Answer?) -> Answer? {
-        writer.sync {
+        writer.runAndWait {
             do throws(StorageError) {
                 return try body()
             } catch {

@@ -1,5 +1,4 @@
 import DequeModule
-import Dispatch
 package import Jute
 import Logging
 import Storage
@@ -44,7 +43,7 @@ extension ChangeHistory {
         after zxid: Zxid, hasLeft: @escaping @Sendable () -> Bool = { false },
         complete: @escaping @Sendable (Excerpt) -> Void
     ) {
-        feeder.async { complete(hasLeft() ? .onDisk : self.readFiles(after: zxid)) }
+        queues.feeder.run { complete(hasLeft() ? .onDisk : self.readFiles(after: zxid)) }
     }
 
     private func readFiles(after zxid: Zxid) -> Excerpt {
@@ -70,7 +69,7 @@ extension ChangeHistory {
     }
 
     private static let maxExcerptCount = 1_000
-    private static let cacheTime = DispatchTimeInterval.seconds(10)
+    private static let cacheTime = Duration.seconds(10)
 
     /// The content of a file. It is cached for a while, because a client that reads old events
     /// needs many excerpts of the same file.
@@ -87,7 +86,7 @@ extension ChangeHistory {
             throw .damagedFile(path: segment.path, problem: "a record is damaged")
         }
         cache.withLock { $0 = (segment.path, content) }
-        reader.asyncAfter(deadline: .now() + ChangeHistory.cacheTime) {
+        queues.reader.run(after: ChangeHistory.cacheTime) {
             self.cache.withLock { if $0?.path == segment.path { $0 = nil } }
         }
         return content
@@ -108,15 +107,15 @@ extension ChangeHistory {
             guard error.isLasting, end > state.filesFloor else { return (false, state.floor) }
             state.unreadable.append(segment)
             if next == nil {
-                state.requestRewrite()
+                state.requestRewrite(now: now)
             } else {
-                state.raiseFloor(before: end)
+                state.raiseFloor(before: end, now: now)
             }
             return (true, state.floor)
         }
         if isLoss {
             logger.error("part of the history is lost: \(error)")
-            writer.async { self.write() }
+            writer.run { self.write() }
         }
         return floor
     }

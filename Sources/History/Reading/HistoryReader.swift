@@ -1,5 +1,4 @@
 import DequeModule
-import Dispatch
 package import Jute
 import Logging
 import Storage
@@ -39,14 +38,14 @@ extension ChangeHistory {
         _ body: @escaping @Sendable (HistoryReader) throws(HistoryGone) -> Answer,
         complete: @escaping @Sendable (Result<Answer, HistoryGone>) -> Void
     ) {
-        reader.async {
-            let end = ContinuousClock.now + ChangeHistory.shortRead
-            let result = self.read(body, until: { ContinuousClock.now > end || hasLeft() })
+        queues.reader.run {
+            let end = self.now + ChangeHistory.shortRead
+            let result = self.read(body, until: { self.now > end || hasLeft() })
             guard case .failure(let reason) = result, reason == .interrupted, !hasLeft() else {
                 return complete(result)
             }
-            let queue = isUrgent ? self.urgentReader : self.longReader
-            queue.async { complete(self.read(body, until: hasLeft)) }
+            let queue = isUrgent ? self.queues.urgentReader : self.queues.longReader
+            queue.run { complete(self.read(body, until: hasLeft)) }
         }
     }
 

@@ -44,7 +44,7 @@ final class NodeLoop: NodeHost {
                     in: directory.dataDirectory + "/" + ChangeHistory.folderName, of: identity,
                     through: committed, on: disk,
                     segmentBytes: min(16 << 20, retention.historyBytes / 8)),
-                from: start, retention: retention, logger: logger)
+                from: start, retention: retention, queues: .real(), logger: logger)
         }
         guard let history = opened.history, let openedLog = opened.log.take() else {
             preconditionFailure("a history was asked for, and the log has no other owner")
@@ -59,7 +59,8 @@ final class NodeLoop: NodeHost {
             addresses, settings, on: shared.eventLoop, logger: logger, fail: onFailure)
         core = Core(
             opened: opened, settings: settings,
-            environment: Core.Environment(threads: shared, links: links, host: self, logger: logger),
+            environment: Core.Environment(
+                threads: shared, links: links, host: self, logger: logger),
             log: log, history: history, random: SystemRandomNumberGenerator())
     }
 

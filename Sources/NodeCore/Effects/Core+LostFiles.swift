@@ -14,7 +14,7 @@ extension Core {
         guard participation.isActive else { return }
         // Before its first leader, a node may know already that files are missing.
         let isDue = statusBuilder.hasServed
-        queue.run(after: 500) { [threads, directory = storage.directory] in
+        queue.run(after: .milliseconds(500)) { [threads, directory = storage.directory] in
             let result = Result { () throws(StorageError) in
                 if isDue { try directory.checkFilesRemain() }
             }

@@ -1,16 +1,5 @@
+package import Storage
 package import Zab
-
-/// A serial queue beside the replica's thread. Each kind of slow work has its own, so that none
-/// waits for another.
-package protocol WorkQueue: Sendable {
-    func run(after delay: Milliseconds, _ work: @escaping @Sendable () -> Void)
-    /// Blocks until the work that is due has ended.
-    func drain()
-}
-
-extension WorkQueue {
-    func run(_ work: @escaping @Sendable () -> Void) { run(after: 0, work) }
-}
 
 package enum QueueName: String, Sendable {
     case snapshot, logReading, space, recovery, memoryCheck

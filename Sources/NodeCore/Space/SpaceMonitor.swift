@@ -37,7 +37,7 @@ final class SpaceMonitor: Sendable {
     func startPolling() {
         if state.withLock({ $0.isStopped }) { return }
         checkDiskSpace()
-        queue.run(after: 250) { [weak self] in self?.startPolling() }
+        queue.run(after: .milliseconds(250)) { [weak self] in self?.startPolling() }
     }
 
     /// Stops the checks. Returns when the last check has ended.

@@ -1,6 +1,7 @@
 import Jute
 import NodeCore
 import Replica
+import Storage
 import Zab
 import ZnodeTree
 
@@ -52,8 +53,10 @@ final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
         let name: QueueName
         let threads: SimulatedThreads
 
-        func run(after delay: Milliseconds, _ work: @escaping @Sendable () -> Void) {
-            guard delay == 0 else { return threads.inBackground(after: delay, work) }
+        func run(after delay: Duration, _ work: @escaping @Sendable () -> Void) {
+            guard delay == .zero else {
+                return threads.inBackground(after: delay.milliseconds, work)
+            }
             threads.queues[name, default: []].append(work)
             guard threads.queues[name]?.count == 1 else { return }
             let environment = threads.environment
@@ -65,7 +68,12 @@ final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
                     isLong ? min(1_500, environment.faults.transfer) : 10), drain)
         }
 
-        func drain() { for work in threads.queues.removeValue(forKey: name) ?? [] { work() } }
+        func runAndWait<Answer>(_ work: () -> Answer) -> Answer {
+            for due in threads.queues.removeValue(forKey: name) ?? [] { due() }
+            return work()
+        }
+
+        func assertIsCurrent() {}
     }
 
     // MARK: NodeHost

@@ -43,7 +43,7 @@ final class ScriptedNode: NodeInterface {
                 try HistoryFiles(
                     in: "/history", of: StorageIdentity(history: 1, node: 7, disk: 1),
                     through: tree.lastApplied, on: disk),
-                from: tree.lastApplied, retention: RetentionPolicy(),
+                from: tree.lastApplied, retention: RetentionPolicy(), queues: .real(),
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             recovery = RecoveryCoordinator(
                 try DataDirectory(.init(dataDirectory: "/data"), on: disk),
