@@ -169,11 +169,13 @@ let package = Package(
         .target(
             name: "Edits",
             dependencies: [
-                "APITypes", "Access", "History", "JSON", "Jute", "Replica", "Storage", "TLS", "ZnodeTree",
+                "APITypes", "Access", "History", "JSON", "Jute", "Replica", "Storage", "TLS",
+                "ZnodeTree",
             ], swiftSettings: strict),
         // Whether the ensemble is healthy, and what an operator should do.
         .target(
-            name: "Monitoring", dependencies: ["APITypes", "JSON", "Jute", "NodeCore", "Zab"],
+            name: "Monitoring",
+            dependencies: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab"],
             swiftSettings: strict),
 
         // MARK: The program.
@@ -189,7 +191,8 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica", "Storage",
+                "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica",
+                "Storage",
                 "Zab", "ZnodeTree", logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
@@ -198,7 +201,8 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "NodeCore",
+                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
+                "NodeCore",
                 heap,
                 logging,
             ],
@@ -219,7 +223,8 @@ let package = Package(
         .target(
             name: "Gateway",
             dependencies: [
-                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History", "JSON",
+                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
+                "JSON",
                 "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport",
                 "Replica",
                 "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
@@ -238,7 +243,8 @@ let package = Package(
         .target(
             name: "Commands",
             dependencies: [
-                "AviaryKit", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute", "PeerTransport",
+                "AviaryKit", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute",
+                "PeerTransport",
                 "Storage", "TLS", "Text", arguments, "Yams",
                 .product(name: "Mustache", package: "swift-mustache"), nioCore, nioHTTP1, nioPosix,
             ],
@@ -262,8 +268,10 @@ let package = Package(
         .target(
             name: "SetUp",
             dependencies: [
-                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools", "Gateway", "HTTPServer",
-                "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings", "Storage", "TLS", "Text",
+                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools", "Gateway",
+                "HTTPServer",
+                "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings", "Storage",
+                "TLS", "Text",
                 "Zab", "ZnodeTree", arguments, logging,
             ], swiftSettings: unoptimized),
         // The program, which runs a member.
@@ -271,8 +279,10 @@ let package = Package(
             name: "aviary",
             dependencies: [
                 "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
-                "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits", "Gateway",
-                "HTTPServer", "JSON", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
+                "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits",
+                "Gateway",
+                "HTTPServer", "History", "JSON", "Jute", "Monitoring", "Node", "NodeCore",
+                "PeerTransport",
                 "Proxy", "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab",
                 "ZnodeTree",
                 arguments, logging,
@@ -307,7 +317,8 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "APITypes", "Access", "ClientProtocol", "ClientTesting", "Gateway",
-                "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node",
+                "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring",
+                "Node",
                 "NodeCore", "PeerTransport", "Replica", "Simulation", "Storage", "TLS",
                 "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
@@ -353,12 +364,15 @@ let package = Package(
         .testTarget(
             name: "EditsTests",
             dependencies: [
-                "APITypes", "Access", "Edits", "History", "JSON", "Jute", "Replica", "Simulation", "Storage",
+                "APITypes", "Access", "Edits", "History", "JSON", "Jute", "Replica", "Simulation",
+                "Storage",
                 "TestSupport", "ZnodeTree",
             ], swiftSettings: strict),
         .testTarget(
             name: "MonitoringTests",
-            dependencies: ["APITypes", "Access", "JSON", "Jute", "Monitoring", "NodeCore", "Zab"],
+            dependencies: [
+                "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore", "Zab",
+            ],
             swiftSettings: strict),
         // For tests with certificates.
         .target(
@@ -394,7 +408,9 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "HistoryTests",
-            dependencies: ["History", "Jute", "Node", "Simulation", "Storage", "ZnodeTree", logging],
+            dependencies: [
+                "History", "Jute", "Node", "Simulation", "Storage", "ZnodeTree", logging,
+            ],
             swiftSettings: strict),
         .testTarget(
             name: "DataToolsTests",
@@ -404,7 +420,8 @@ let package = Package(
             name: "GatewayTests",
             dependencies: [
                 "APITypes", "Access", "COpenAPI", "Edits", "Gateway", "GatewayTesting",
-                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "Replica",
+                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore",
+                "Replica",
                 "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),
@@ -414,7 +431,8 @@ let package = Package(
         .testTarget(
             name: "NodeCoreTests",
             dependencies: [
-                "DataTools", "History", "Jute", "Node", "NodeCore", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree",
+                "DataTools", "History", "Jute", "Node", "NodeCore", "Replica", "Simulation",
+                "Storage", "Zab", "ZnodeTree",
                 logging,
             ], swiftSettings: strict),
         .testTarget(
@@ -441,7 +459,8 @@ let package = Package(
         .testTarget(
             name: "SetUpTests",
             dependencies: [
-                "Access", "DataTools", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation", "Storage", "TLS",
+                "Access", "DataTools", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation",
+                "Storage", "TLS",
                 "TestSupport", "Text", "Zab", "ZnodeTree", logging,
             ], swiftSettings: strict),
         .testTarget(

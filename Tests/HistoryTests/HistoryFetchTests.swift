@@ -72,12 +72,12 @@ import ZnodeTree
         let kept = whole.expected(after: floor)
         #expect((100..<300).contains(kept.count))
         #expect(new.history.lacksSpace)
-        #expect(new.history.hole == nil, "the rest is not fetched again")
+        #expect(await new.hole == nil, "the rest is not fetched again")
         #expect(await new.read(after: floor) == kept)
         #expect(try files("fetched.", of: new).isEmpty)
         #expect(try usedBytes(of: new) <= 400_000)
         try new.restart(from: new.last)
-        #expect(new.history.floor == floor && new.history.hole == nil)
+        #expect(new.history.floor == floor && !new.history.hasHole)
     }
 
     @Test func `a lack of space is forgotten with the next hole`() async throws {

@@ -2,6 +2,7 @@ import Foundation
 import History
 import Jute
 import Simulation
+import Storage
 import Testing
 import ZnodeTree
 
@@ -103,7 +104,7 @@ import ZnodeTree
         recorder.history.close()
         try recorder.disk.open("/data/history/events.\(recorder.last)", .update).resize(to: 3)
         try recorder.restart(from: recorder.last)
-        #expect(recorder.history.hole?.lastBefore != nil)
+        #expect(await recorder.hole?.lastBefore != nil)
         #expect(recorder.history.floor == recorder.last)
     }
 }

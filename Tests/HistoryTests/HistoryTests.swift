@@ -1,3 +1,4 @@
+import History
 import Jute
 import Logging
 import Simulation
@@ -132,9 +133,9 @@ import ZnodeTree
         whole.write(10)
         holed.write(10)
         #expect(await holed.read(after: .zero) == nil)
-        #expect(holed.history.hole?.after == Zxid(epoch: 1, counter: 21))
+        #expect(await holed.hole?.after == Zxid(epoch: 1, counter: 21))
         try await holed.fill(from: whole)
-        #expect(holed.history.hole == nil)
+        #expect(await holed.hole == nil)
         #expect(holed.history.floor == .zero)
         #expect(await holed.read(after: .zero) == whole.expected(after: .zero))
         try holed.restart(from: holed.last)
@@ -156,7 +157,7 @@ import ZnodeTree
             if restarts { try holed.restart(from: holed.last) }
         }
         try await holed.fill(from: whole)
-        #expect(holed.history.hole == nil)
+        #expect(await holed.hole == nil)
         #expect(await holed.read(after: .zero) == whole.expected(after: .zero))
     }
 
@@ -170,8 +171,8 @@ import ZnodeTree
         wrong.history.restart(at: wrong.last, wasWrong: true)
         #expect(await wrong.read(after: .zero) == nil)
         wrong.history.sync(through: wrong.last)
-        #expect(wrong.history.hole?.through == wrong.last)
-        #expect(wrong.history.hole?.after == nil, "nothing of it is kept for the other side")
+        #expect(await wrong.hole?.through == wrong.last)
+        #expect(await wrong.hole?.after == nil, "nothing of it is kept for the other side")
         try await wrong.fill(from: right)
         #expect(wrong.history.floor == .zero)
         #expect(await wrong.read(after: .zero) == right.expected(after: .zero))
@@ -234,7 +235,7 @@ import ZnodeTree
         empty.skip(whole)
         empty.history.restart(at: empty.last)
         try await empty.fill(from: whole, damaging: true)
-        #expect(empty.history.hole?.through == empty.last)
+        #expect(await empty.hole?.through == empty.last)
         #expect(await empty.read(after: .zero) == nil)
         let names = try empty.disk.names(in: "/data/history")
         #expect(!names.contains { $0.hasPrefix("fetched") })
@@ -252,7 +253,7 @@ import ZnodeTree
             Issue.record("there is nothing yet")
             return
         }
-        #expect(other.hole == nil)
+        #expect(!other.hasHole)
     }
 
     @Test func `a rotten file is a hole, told and not passed over`() async throws {
@@ -394,7 +395,7 @@ import ZnodeTree
         recorder.disk.freeBytes = nil
         recorder.history.sync(through: recorder.last)
         #expect(!recorder.history.isMissingPart)
-        #expect(recorder.history.hole == nil)
+        #expect(await recorder.hole == nil)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))
         try recorder.restart(from: recorder.last)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))
@@ -426,7 +427,7 @@ import ZnodeTree
         #expect(await recorder.read(after: .zero) == nil)
     }
 
-    @Test func `old history can be removed while a hole cannot be recorded`() throws {
+    @Test func `old history can be removed while a hole cannot be recorded`() async throws {
         let recorder = try Recorder()
         recorder.write(20)
         // The snapshot is later than the end of the history.
@@ -439,7 +440,7 @@ import ZnodeTree
         recorder.disk.freeBytes = nil
         recorder.history.sync(through: recorder.last.next)
         #expect(try recorder.disk.exists("/data/history/gap"))
-        #expect(recorder.history.hole?.lastBefore != nil)
+        #expect(await recorder.hole?.lastBefore != nil)
     }
 
     @Test func `a full disk costs history, not the node`() async throws {

@@ -1,5 +1,6 @@
 import Jute
 import Simulation
+import Storage
 import Synchronization
 import Testing
 import ZnodeTree
@@ -365,7 +366,7 @@ import ZnodeTree
         try recorder.restart(from: recorder.last)
         let floor = recorder.history.floor
         #expect(floor > .zero)
-        #expect(recorder.history.hole?.through == floor)
+        #expect(await recorder.hole?.through == floor)
         #expect(await recorder.read(after: floor) == recorder.expected(after: floor))
     }
 }

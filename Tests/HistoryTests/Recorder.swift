@@ -154,32 +154,43 @@ extension Recorder {
         }
     }
 
-    /// What `other` has of a hole, piece by piece.
+    var hole: ChangeHistory.Hole? {
+        get async {
+            let history = history
+            return await withCheckedContinuation { continuation in
+                history.findHole { continuation.resume(returning: $0) }
+            }
+        }
+    }
+
+    /// Makes one attempt to fetch what `other` has of a hole.
     ///
-    /// - Returns: How many there were; nil if the two had parted before the hole.
+    /// - Returns: How many pieces were stored; nil if the two had parted before the hole.
     @discardableResult
     func fill(
         from other: Recorder, damaging damage: Bool = false, beforePiece: () throws -> Void = {}
     ) async throws -> Int? {
-        let hole = try #require(history.hole)
-        if let last = hole.lastBefore?.zxid {
-            let same = try #require(
-                await other.piece(
-                    after: HistoryPosition(zxid: last.previous), through: last))
-            guard history.confirm(hole, with: same) == true else { return nil }
-        }
-        var place = HistoryPosition(zxid: max(hole.after ?? .zero, other.history.floor))
+        let history = history
+        let source = HistoryFetch.Source(id: 2, floor: other.history.floor, last: other.last)
+        var fetch = HistoryFetch()
+        try #require(history.hasHole)
+        var input = HistoryFetch.Input.tick(await hole, [source])
         var pieces = 0
-        while place.zxid < hole.through {
-            var bytes = try #require(
-                await other.piece(after: place, through: hole.through))
-            if damage { bytes[bytes.count / 2] ^= 1 }
-            try beforePiece()
-            guard let end = history.fill(hole, with: bytes, after: place) else { break }
-            place = end
-            pieces += 1
+        while true {
+            switch fetch.step(input, lacksSpace: history.lacksSpace, now: .zero) {
+            case .rest:
+                return input == .compared(isSame: false) ? nil : pieces
+            case .ask(_, let place, let through):
+                var bytes = try #require(await other.piece(after: place, through: through))
+                if damage { bytes[bytes.count / 2] ^= 1 }
+                input = .received(bytes)
+            case .perform(let step):
+                if case .store = step { try beforePiece() }
+                input = await withCheckedContinuation { continuation in
+                    history.perform(step) { continuation.resume(returning: $0) }
+                }
+                if case .stored(_?) = input { pieces += 1 }
+            }
         }
-        history.finishFilling(hole, isComplete: place.zxid == hole.through)
-        return pieces
     }
 }

@@ -1,3 +1,4 @@
+package import History
 package import JSON
 package import Jute
 
@@ -15,25 +16,18 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
         }
     }
 
-    /// Why a member has got less history than another member had.
-    package enum Shortfall: String, Sendable {
-        /// Its disk or its retention is too small.
-        case noRoom = "no-room"
-        /// The member that it has replaced did not send it.
-        case stalled
-    }
-
     /// The member has the whole history after this zxid.
     package var floor: Zxid
     package var fetch: Fetch?
     /// The replaced member that stays until this member has its history.
     package var awaited: PeerID?
-    package var shortfall: Shortfall?
+    package var shortfall: HistoryFetch.Shortfall?
     /// Whether the member has lost the history before `floor`, or has never got it.
     package var isIncomplete: Bool = false
 
     package init(
-        floor: Zxid, fetch: Fetch? = nil, awaited: PeerID? = nil, shortfall: Shortfall? = nil
+        floor: Zxid, fetch: Fetch? = nil, awaited: PeerID? = nil,
+        shortfall: HistoryFetch.Shortfall? = nil
     ) {
         self.floor = floor
         self.fetch = fetch
@@ -53,7 +47,7 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
             fetch = Fetch(source: source, bytes: Int(max(0, bytes)))
         }
         awaited = json["waitsFor"]?.integer
-        shortfall = json["shortfall"]?.text.flatMap(Shortfall.init)
+        shortfall = json["shortfall"]?.text.flatMap(HistoryFetch.Shortfall.init)
         isIncomplete = json["incomplete"] == .bool(true)
     }
 

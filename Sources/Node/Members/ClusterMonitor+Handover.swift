@@ -1,4 +1,4 @@
-import History
+package import History
 package import Jute
 package import Monitoring
 import NodeCore
@@ -9,8 +9,12 @@ package import Zab
 
 extension ClusterMonitor {
     package var historyReport: HistoryReport {
-        let floor = node.history.floor
-        var report = historyFetch.withLock { $0.report(floor: floor, now: .now) }
+        let fetch = historyFetcher.status
+        var report = HistoryReport(
+            floor: node.history.floor,
+            fetch: fetch.progress.map { HistoryReport.Fetch(source: $0.source, bytes: $0.bytes) },
+            awaited: awaitedMember.withLock { $0 },
+            shortfall: fetch.shortfall(now: node.history.now))
         report.isIncomplete = node.history.hasHole
         return report
     }
@@ -35,15 +39,12 @@ extension ClusterMonitor {
             replaced: replaced.map(knowledge),
             stayingFloors: staying.compactMap(\.historyFloor) + [node.history.floor],
             wantsHistory: node.history.hasHole,
-            fetchedBytes: historyFetch.withLock { $0.totalBytes })
+            fetchedBytes: historyFetcher.status.totalBytes)
     }
 
     /// Reports which replaced member stays for its history; nil if none does.
-    package func reportAwaited(_ member: PeerID?) { historyFetch.withLock { $0.awaited = member } }
+    package func reportAwaited(_ member: PeerID?) { awaitedMember.withLock { $0 = member } }
 
     /// Reports that a replaced member was removed before its history had arrived.
-    package func reportStalledHandover() {
-        let kind: HistoryReport.Shortfall = node.history.lacksSpace ? .noRoom : .stalled
-        historyFetch.withLock { $0.record(kind, now: .now) }
-    }
+    package func reportStalledHandover() { historyFetcher.noteLostSource() }
 }

@@ -1,3 +1,4 @@
+import History
 package import Jute
 package import Monitoring
 import NodeCore
@@ -42,10 +43,9 @@ package final class ClusterMonitor: Sendable {
     private let knownDamagedViews = Atomic(0)
     let lastKnown = LastKnownMembers()
     let startedAt = ContinuousClock.now
-    /// The pause of `backfillHistory` after its last failure: how many calls do nothing, and how
-    /// many of these calls are left.
-    let historyPause = Mutex<(length: Int, left: Int)>((0, 0))
-    let historyFetch: Mutex<HistoryFetchStatus> = Mutex(HistoryFetchStatus())
+    let historyFetcher: HistoryFetcher
+    /// The replaced member that stays until this node has its history.
+    let awaitedMember: Mutex<PeerID?> = Mutex(nil)
     /// The announcements are needed many times a second, and they rarely change.
     private let parsedAnnouncements = Mutex<[PeerID: (data: [UInt8], value: NodeAnnouncement?)]>([:]
     )
@@ -64,6 +64,7 @@ package final class ClusterMonitor: Sendable {
         self.backups = backups
         repair = Mutex(StateRepairPolicy(id: node.id))
         client = PeerClient(tls: options.tls) { node.served.secrets.first }
+        historyFetcher = HistoryFetcher(node.history, client: client)
         poller = PeerPoller(path: "/v1/node", detectionTime: options.quorumTimeout)
         watch = PeerMonitor(timeout: options.quorumTimeout)
     }

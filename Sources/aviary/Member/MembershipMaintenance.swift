@@ -2,6 +2,7 @@ import APITypes
 import Access
 import Edits
 import Gateway
+import History
 import Jute
 import Logging
 import Monitoring
@@ -109,7 +110,7 @@ final class MembershipMaintenance: Sendable {
         let situation = others.handoverSituation(replacing: replaced, among: members)
         let hasVoteMoved = replaced.allSatisfy { members[$0]?.role == .observer }
         let verdict = handover.withLock {
-            $0.decide(situation, hasVoteMoved: hasVoteMoved, now: .now)
+            $0.decide(situation, hasVoteMoved: hasVoteMoved, now: node.history.now)
         }
         others.reportAwaited(verdict == .keep && hasVoteMoved ? replaced.last : nil)
         return (replaced, verdict)

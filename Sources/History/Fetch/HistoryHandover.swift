@@ -52,17 +52,17 @@ package struct HistoryHandover: Sendable {
     /// How long the fetch may make no progress.
     package static let timeout: Duration = .seconds(30)
 
-    private var lastProgress: (bytes: Int, at: ContinuousClock.Instant)?
+    private var lastProgress: (bytes: Int, at: Duration)?
 
     package init() {}
 
     /// - Parameters:
     ///   - situation: What the new member knows.
     ///   - hasVoteMoved: Whether the new member has its final role. The timeout runs only from then on.
-    ///   - now: The present time.
+    ///   - now: The time on the history's clock.
     /// - Returns: What happens to the replaced members.
     package mutating func decide(
-        _ situation: Situation, hasVoteMoved: Bool, now: ContinuousClock.Instant
+        _ situation: Situation, hasVoteMoved: Bool, now: Duration
     ) -> Verdict {
         guard situation.wantsHistory, let floor = situation.replaced.compactMap(\.floor).min(),
             situation.stayingFloors.allSatisfy({ floor < $0 })

@@ -1,8 +1,6 @@
-import JSON
+import History
 import Jute
 import Testing
-
-@testable import Monitoring
 
 @Suite struct HistoryHandoverTests {
     typealias Replaced = HistoryHandover.Replaced
@@ -32,7 +30,7 @@ import Testing
         let situation = HistoryHandover.Situation(
             replaced: replaced, stayingFloors: staying.map { Zxid(rawValue: $0) },
             wantsHistory: wantsHistory, fetchedBytes: 0)
-        #expect(handover.decide(situation, hasVoteMoved: true, now: .now) == verdict)
+        #expect(handover.decide(situation, hasVoteMoved: true, now: .zero) == verdict)
     }
 
     /// Each look has its second, the fetched bytes, and whether the vote has moved.
@@ -49,35 +47,13 @@ import Testing
         looks: [(Int, Int, Bool)], verdict: Verdict
     ) {
         var handover = HistoryHandover()
-        let start = ContinuousClock.now
         let verdicts = looks.map { second, bytes, hasVoteMoved in
             let situation = HistoryHandover.Situation(
                 replaced: [Self.floor(0)], stayingFloors: [Zxid(rawValue: 90)], wantsHistory: true,
                 fetchedBytes: bytes)
             return handover.decide(
-                situation, hasVoteMoved: hasVoteMoved, now: start + .seconds(second))
+                situation, hasVoteMoved: hasVoteMoved, now: .seconds(second))
         }
         #expect(verdicts == Array(repeating: .keep, count: looks.count - 1) + [verdict])
-    }
-
-    @Test(
-        arguments: [
-            (HistoryReport(floor: .zero), nil),
-            (
-                HistoryReport(floor: .zero, fetch: .init(source: 1, bytes: 5 << 20), awaited: 1),
-                "Node 4 is fetching the history from node 1: 5 MiB so far."
-            ),
-            (HistoryReport(floor: .zero, awaited: 1), "waiting for the history of node 1"),
-            (HistoryReport(floor: .zero, shortfall: .noRoom), "only the newest part"),
-            (HistoryReport(floor: .zero, shortfall: .stalled), "did not send it"),
-        ] as [(HistoryReport, String?)])
-    func `a report reaches other members, and becomes a notice`(
-        report: HistoryReport, problem: String?
-    ) throws {
-        let json = try JSONParser.parse(JSONWriter.object { $0.member("history", report) })
-        #expect(HistoryReport(json["history"]) == report)
-        let problems = report.notices(for: 4).map(\.problem)
-        #expect(problems.count == (problem == nil ? 0 : 1))
-        #expect(problems.allSatisfy { $0.contains(problem ?? "") })
     }
 }
