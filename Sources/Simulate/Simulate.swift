@@ -19,8 +19,24 @@ import Synchronization
 
     @Flag(help: "Simulate the calls of a client, and not an ensemble.") var calls: Bool = false
 
+    @Flag(help: "Simulate only the members' histories.") var history: Bool = false
+
     func run() async throws {
-        if calls { try await runCalls() } else { try runEnsembles() }
+        if calls { return try await runCalls() }
+        try history ? runHistories() : runEnsembles()
+    }
+
+    private func runHistories() throws {
+        if let seed { try replay(HistoryTrial(seed: seed, keepsTrace: true).run()) }
+        let total = runAll(replay: "Simulate --history --seed ") { HistoryTrial(seed: $0).run() }
+        total.printSummary()
+        if !total.failures.isEmpty { throw ExitCode.failure }
+    }
+
+    private func replay(_ outcome: SeedRunner.Outcome) throws -> Never {
+        for line in outcome.trace { print(line) }
+        print(outcome.broken ?? "every promise holds")
+        throw outcome.broken == nil ? ExitCode.success : ExitCode.failure
     }
 
     private func runCalls() async throws {
@@ -49,23 +65,12 @@ import Synchronization
             print("seed \(SeedRunner.otherEnsemble): \(error)")
             throw ExitCode.failure
         }
-        if let seed {
-            let outcome = runner.run(seed, keepsTrace: true)
-            for line in outcome.trace { print(line) }
-            print(outcome.broken ?? "every promise holds")
-            throw outcome.broken == nil ? ExitCode.success : ExitCode.failure
-        }
-        let first = first ?? .random(in: 1...1 << 40)
-        let start = Date()
-        let total = runAll((0..<UInt64(seeds)).map { first + $0 * every }, runner)
+        if let seed { try replay(runner.run(seed, keepsTrace: true)) }
+        let total = runAll(replay: "make sim-replay SEED=") { runner.run($0) }
         for coverageEvent in CoverageEvent.allCases {
             print("\(total.tally[coverageEvent])\t\(coverageEvent.text)")
         }
-        print(
-            "\(total.count) seeds from \(first), \(total.failures.count) failures, "
-                + "\(Int(-start.timeIntervalSinceNow)) s")
-        // Print the failures again, so that the end of a long log shows them.
-        for failure in total.failures { print(failure) }
+        total.printSummary()
         // If an event never happened, the run has not tested it.
         let missing = CoverageEvent.allCases.filter { total.tally[$0] == 0 }.map(\.text)
         let isIncomplete = total.count >= 750 && every == 1 && !regions && !missing.isEmpty
@@ -74,16 +79,25 @@ import Synchronization
     }
 
     private struct Total: Sendable {
+        let first: UInt64
+        let start: Date = Date()
         var count = 0
         var failures: [String] = []
         var tally = CoverageCounts()
 
-        mutating func add(_ outcome: SeedRunner.Outcome) {
+        func printSummary() {
+            print(
+                "\(count) seeds from \(first), \(failures.count) failures, "
+                    + "\(Int(-start.timeIntervalSinceNow)) s")
+            // Print the failures again, so that the end of a long log shows them.
+            for failure in failures { print(failure) }
+        }
+
+        mutating func add(_ outcome: SeedRunner.Outcome, replay: String) {
             count += 1
             tally += outcome.tally
             guard let broken = outcome.broken else { return }
-            let failure =
-                "seed \(outcome.seed): \(broken)\n  replay: make sim-replay SEED=\(outcome.seed)"
+            let failure = "seed \(outcome.seed): \(broken)\n  replay: \(replay)\(outcome.seed)"
             print(failure)
             // Writes the line immediately, so that it is not lost if the run is stopped early.
             fflush(nil)
@@ -93,12 +107,19 @@ import Synchronization
 
     private final class Progress: Sendable {
         let next = Atomic(0)
-        let total = Mutex(Total())
+        let total: Mutex<Total>
+
+        init(first: UInt64) { total = Mutex(Total(first: first)) }
     }
 
-    /// Runs the seeds on several threads. Each thread takes the next free seed.
-    private func runAll(_ seeds: [UInt64], _ runner: SeedRunner) -> Total {
-        let progress = Progress()
+    /// Runs the seeds on several threads. Each thread takes the next free seed. `replay` is the
+    /// command that repeats a seed, without its number.
+    private func runAll(
+        replay: String, _ run: @escaping @Sendable (UInt64) -> SeedRunner.Outcome
+    ) -> Total {
+        let first = first ?? .random(in: 1...1 << 40)
+        let seeds = (0..<UInt64(seeds)).map { first + $0 * every }
+        let progress = Progress(first: first)
         let maxFailures = failures
         let group = DispatchGroup()
         for _ in 0..<max(1, threads) {
@@ -107,8 +128,8 @@ import Synchronization
                 while progress.total.withLock({ $0.failures.count < maxFailures }) {
                     let number = progress.next.add(1, ordering: .relaxed).oldValue
                     guard number < seeds.count else { break }
-                    let outcome = runner.run(seeds[number])
-                    progress.total.withLock { $0.add(outcome) }
+                    let outcome = run(seeds[number])
+                    progress.total.withLock { $0.add(outcome, replay: replay) }
                 }
                 group.leave()
             }

@@ -120,7 +120,7 @@ final class SimulatedNode {
         startedAfterCommits = environment.historyChecker.last > .zero
         repair = StateRepairPolicy(id: id)
         links = SimulatedLinks(of: self)
-        let logger = Logger(label: "") { _ in TraceHandler(node: self) }
+        let logger = Logger(label: "") { _ in TraceHandler { [unowned self] in didLog($0) } }
         if life == 1, !environment.faults.beginsEmpty { allowEmptyDisk() }
         do throws(StorageError) {
             let opened = try OpenedNode.open(
@@ -148,6 +148,12 @@ final class SimulatedNode {
             process?.port?.tickPeriodically()
         }
         environment.openElectionConnections(self)
+    }
+
+    private func didLog(_ line: String) {
+        environment.addTrace("\(id): \(line)")
+        if line.hasPrefix("wrote snapshot") { environment.count(.snapshotWritten) }
+        if line.hasPrefix("purged") { environment.count(.logPurged) }
     }
 
     /// Checks the start of a node that relies on its disk. The disk must have everything that the

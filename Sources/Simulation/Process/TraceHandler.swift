@@ -2,7 +2,7 @@ import Logging
 
 /// Puts a node's messages into the trace. They also show what its other threads have done.
 struct TraceHandler: LogHandler, @unchecked Sendable {
-    unowned let node: SimulatedNode
+    let receive: (String) -> Void
     var logLevel = Logger.Level.info
     var metadata: Logger.Metadata = [:]
 
@@ -11,10 +11,5 @@ struct TraceHandler: LogHandler, @unchecked Sendable {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) {
-        let line = event.message.description
-        node.environment.addTrace("\(node.id): \(line)")
-        if line.hasPrefix("wrote snapshot") { node.environment.count(.snapshotWritten) }
-        if line.hasPrefix("purged") { node.environment.count(.logPurged) }
-    }
+    func log(event: LogEvent) { receive(event.message.description) }
 }
