@@ -116,7 +116,6 @@ extension ChangeHistory {
     private func adoptPieces(of hole: Hole) -> Bool {
         let floor = reportingErrors { () throws(StorageError) -> Zxid? in
             guard isOpen(hole) else { return nil }
-            let isShortened = files.filling?.droppedBytes ?? 0 > 0
             let lacksRoom = files.filling?.lacksRoom ?? false
             try files.adoptFetched()
             publishListing()
@@ -125,9 +124,7 @@ extension ChangeHistory {
                 // While the pieces were added, a leader's state may have replaced the history.
                 guard state.restartsAt == nil else { return }
                 state.filesFloor = floor
-                // The history of the other member may have a hole too. A third member may have the
-                // transactions that are still missing. What had no room is not fetched again.
-                state.hasHole = files.hasHole || (!isShortened && floor > hole.after ?? .zero)
+                state.hasHole = files.hasHole
                 state.lacksSpace = lacksRoom
             }
             if lacksRoom {

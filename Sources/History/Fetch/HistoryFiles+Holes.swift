@@ -109,17 +109,22 @@ extension HistoryFiles {
 
     /// Adds the pieces to the history. The files before the hole become part of the history again
     /// if they are confirmed and the pieces fill the hole completely.
+    ///
+    /// A hole can remain even then: this node may have had a second one, or the other member may have
+    /// one. But what had no room is not missing.
     func adoptFetched() throws(StorageError) {
         try removeAllFiles(but: segments + (older?.segments ?? []))
-        let base = fetched.base ?? segments.first?.base
-        if let base, older?.isConfirmed == false { try saveGap(Gap(base: base, isDoubtful: true)) }
+        guard let base = fetched.base ?? floor else { return }
+        if filling?.droppedBytes ?? 0 > 0 { origin = older?.segments.first?.base ?? base }
+        if older?.isConfirmed == false { try saveGap(Gap(base: base, isDoubtful: true)) }
         segments = try fetched.rename() + segments
         if let known = older {
             guard known.isConfirmed, known.end == base else { return }
-            segments = known.segments + segments
+            // If the last of these files is empty, the next one has its name.
+            segments = known.segments.filter { $0.base < base } + segments
             older = nil
         }
-        try saveGap(nil)
+        try saveGap(floor.flatMap { $0 > origin ? Gap(base: $0) : nil })
     }
 }
 

@@ -31,13 +31,17 @@ extension HistoryFiles {
             total -= sizes.removeFirst()
             files.removeFirst()
         }
+        let hasExpired = files.count < allSegments.count
         let kept = Set(files.map(\.path))
         segments.removeAll { !kept.contains($0.path) }
         older?.segments.removeAll { !kept.contains($0.path) }
         if older?.segments.isEmpty == true { older = nil }
         // History before the oldest kept file was removed on purpose, so it does not count as
         // missing.
-        if let gap, files.first?.base ?? gap.base > gap.base { try saveGap(nil) }
+        if hasExpired, let first = files.first {
+            origin = first.base
+            if let gap, first.base > gap.base { try saveGap(nil) }
+        }
         // The folder may also have unused files: if the history has two holes, the files before the
         // first hole are not used. The result includes them.
         return try paths(but: files)

@@ -30,6 +30,9 @@ package final class HistoryFiles {
         /// exactly at `base`.
         var isDoubtful = false
     }
+    /// The history up to this zxid was removed on purpose, so it is not missing. A start knows that only
+    /// if there is no hole.
+    var origin: Zxid = .zero
     let fetched: FetchedFiles
     /// Nil until the first piece of missing history arrives.
     var filling: Filling?
@@ -90,7 +93,10 @@ package final class HistoryFiles {
         let doubt = gap?.isDoubtful == true ? gap?.base : nil
         var rest = found.dropLast()
         segments = try chain(endingWith: found[found.count - 1], &rest, from: doubt)
-        guard let last = rest.popLast() else { return }
+        guard let last = rest.popLast() else {
+            if gap == nil { origin = floor ?? .zero }
+            return
+        }
         older = try end(of: chain(endingWith: last, &rest, from: nil), isConfirmed: doubt == nil)
         if older == nil, let first = segments.first { try saveGap(Gap(base: first.base)) }
     }
@@ -259,7 +265,7 @@ package final class HistoryFiles {
         } else if last > zxid || isTorn {
             try reopen(&segments, through: zxid)
         }
-        if hasHole, !isOurs || last != zxid {
+        if older != nil, !isOurs || last != zxid {
             // Only one hole is remembered. So the files between the old hole and the new one are
             // dropped, and fetched again as a part of one larger hole.
             segments = []
