@@ -285,6 +285,13 @@ package final class HistoryFiles {
 
     /// Moves `segments` to `older`, because a hole follows them.
     private func setAside(upTo zxid: Zxid, isConfirmed: Bool) throws(StorageError) {
+        // Only a transaction can be compared with another member's. That member may have changes where
+        // the marks after it say that there are none.
+        if !isConfirmed, let known = try end(of: segments, isConfirmed: false),
+            known.end > known.transaction.zxid
+        {
+            try reopen(&segments, through: known.transaction.zxid)
+        }
         if !segments.isEmpty { try finishFile() }
         // A file that begins at `zxid` is not kept, because the next file gets the same name.
         segments.removeAll { $0.base >= zxid }
