@@ -114,6 +114,8 @@ package final class HistoryFiles {
             if newest.base <= limit, try cut(newest, through: limit) { return }
             files.removeLast()
             try remove(newest)
+            // If a loss of power brought the file back, it would not continue the one that is cut.
+            try disk.syncDirectory(folder)
         }
     }
 
