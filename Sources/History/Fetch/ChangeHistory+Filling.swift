@@ -114,27 +114,25 @@ extension ChangeHistory {
     }
 
     private func adoptPieces(of hole: Hole) -> Bool {
-        let floor = reportingErrors { () throws(StorageError) -> Zxid? in
-            guard isOpen(hole) else { return nil }
-            let lacksRoom = files.filling?.lacksRoom ?? false
-            try files.adoptFetched()
-            publishListing()
-            guard let floor = files.floor else { return nil }
-            state.withLock { state in
-                // While the pieces were added, a leader's state may have replaced the history.
-                guard state.restartsAt == nil else { return }
-                state.filesFloor = floor
-                state.hasHole = files.hasHole
-                state.lacksSpace = lacksRoom
-            }
-            if lacksRoom {
-                logger.warning(
-                    "this node has room for only the newest part of the history, after \(floor)")
-            } else {
-                logger.info("the history reaches back to \(floor) again")
-            }
-            return floor
+        guard isOpen(hole) else { return false }
+        let lacksRoom = files.filling?.lacksRoom ?? false
+        // The files may have the pieces even if a later step has failed.
+        let isAdopted: Void? = reportingErrors { () throws(StorageError) in try files.adoptFetched() }
+        publishListing()
+        guard let floor = files.floor, isAdopted != nil || floor < hole.through else { return false }
+        state.withLock { state in
+            // While the pieces were added, a leader's state may have replaced the history.
+            guard state.restartsAt == nil else { return }
+            state.filesFloor = floor
+            state.hasHole = files.hasHole
+            state.lacksSpace = lacksRoom
         }
-        return floor != nil
+        if lacksRoom {
+            logger.warning(
+                "this node has room for only the newest part of the history, after \(floor)")
+        } else {
+            logger.info("the history reaches back to \(floor) again")
+        }
+        return true
     }
 }

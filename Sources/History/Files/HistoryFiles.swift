@@ -231,7 +231,7 @@ package final class HistoryFiles {
     }
 
     /// Whether history is missing before the first file.
-    var hasHole: Bool { older != nil || gap != nil }
+    var hasHole: Bool { older != nil || (gap != nil && floor != origin) }
 
     /// The files have every transaction after this zxid; nil if there are no files.
     package var floor: Zxid? { segments.first?.base }
