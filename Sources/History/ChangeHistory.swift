@@ -297,7 +297,7 @@ package final class ChangeHistory: Sendable {
             // the written transactions do not belong to the new history.
             guard state.restartsAt == nil else { return }
             state.restartCause = .notWritten
-            if isWhole, let floor {
+            if isWhole, let floor, state.unreadable.isEmpty {
                 state.filesFloor = floor
                 state.hasHole = hasHole
             }

@@ -121,8 +121,9 @@ extension ChangeHistory {
         publishListing()
         guard let floor = files.floor, isAdopted != nil || floor < hole.through else { return false }
         state.withLock { state in
-            // While the pieces were added, a leader's state may have replaced the history.
-            guard state.restartsAt == nil else { return }
+            // Meanwhile, a leader's state may have replaced the history, or a reader may have found
+            // a damaged file.
+            guard state.restartsAt == nil, state.unreadable.isEmpty else { return }
             state.filesFloor = floor
             state.hasHole = files.hasHole
             state.lacksSpace = lacksRoom
