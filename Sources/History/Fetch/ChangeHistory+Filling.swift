@@ -41,13 +41,16 @@ extension ChangeHistory {
     /// Calls `complete` with the missing part of the history, or with nil if no part is missing. It
     /// may be called on a background thread.
     package func findHole(complete: @escaping @Sendable (Hole?) -> Void) {
-        guard let through = state.withLock({ $0.hasHole ? $0.filesFloor : nil }) else {
-            return complete(nil)
-        }
+        guard hasHole else { return complete(nil) }
         writer.run { [self] in
             // If the file after the hole does not exist yet, `write` creates it and updates
             // `files.older`.
             write()
+            // After a failed write or new damage, the files do not show yet where the hole begins.
+            let end = state.withLock {
+                $0.hasHole && $0.restartsAt == nil && $0.unreadable.isEmpty ? $0.filesFloor : nil
+            }
+            guard let through = end else { return complete(nil) }
             let before = files.older
             complete(
                 Hole(
