@@ -106,7 +106,8 @@ extension ChangeHistory {
             let end = next?.base ?? state.base
             guard error.isLasting, end > state.filesFloor else { return (false, state.floor) }
             state.unreadable.append(segment)
-            if next == nil {
+            // What the memory still has is written again. Other members can fetch only from files.
+            if end >= state.base {
                 state.requestRewrite(now: now)
             } else {
                 state.raiseFloor(before: end, now: now)
