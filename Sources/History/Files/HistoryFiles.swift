@@ -48,6 +48,8 @@ package final class HistoryFiles {
     private(set) var expired: ExpiredHistory?
     /// Whether a write has failed, so that the end of the file is unknown.
     private var isTorn = false
+    /// Whether a `restart` has failed after it took doubtful files from `older` into `segments`.
+    private var hasDoubtfulSegments: Bool = false
 
     /// Opens the folder, creates it if necessary, and removes incomplete records.
     ///
@@ -260,7 +262,7 @@ package final class HistoryFiles {
     /// - Throws: `.disk`.
     func restart(at zxid: Zxid, _ cause: RestartCause) throws(StorageError) -> Bool {
         try discardFetched()
-        var isOurs = cause == .notWritten
+        var isOurs = cause == .notWritten && !hasDoubtfulSegments
         if cause == .wrong {
             segments = []
             older = nil
@@ -274,6 +276,7 @@ package final class HistoryFiles {
         }
         if segments.isEmpty, let known = older {
             isOurs = isOurs && known.isConfirmed
+            hasDoubtfulSegments = !known.isConfirmed
             segments = known.segments
             older = nil
             try reopen(&segments, through: zxid)
@@ -299,6 +302,7 @@ package final class HistoryFiles {
         segments.removeAll { $0.base >= zxid }
         older = try end(of: segments, isConfirmed: isConfirmed) ?? older
         segments = []
+        hasDoubtfulSegments = false
         let isDoubtful = older?.isConfirmed == false
         try saveGap(zxid == .zero ? nil : Gap(base: zxid, isDoubtful: isDoubtful))
     }
