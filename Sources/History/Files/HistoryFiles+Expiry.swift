@@ -38,10 +38,7 @@ extension HistoryFiles {
         if older?.segments.isEmpty == true { older = nil }
         // History before the oldest kept file was removed on purpose, so it does not count as
         // missing.
-        if hasExpired, let first = files.first {
-            origin = first.base
-            if let gap, first.base > gap.base { try saveGap(nil) }
-        }
+        if hasExpired, let first = files.first { origin = first.base }
         // The folder may also have unused files: if the history has two holes, the files before the
         // first hole are not used. The result includes them.
         return try paths(but: files)
@@ -100,8 +97,10 @@ extension HistoryFiles {
         try disk.exists(path) ? disk.size(of: path) : 0
     }
 
+    /// Removes the result of `expire`.
     func remove(_ paths: [String]) throws(StorageError) {
         if paths.isEmpty { return }
+        if let gap, gap.base < origin { try saveGap(nil) }
         for path in paths { try disk.remove(path) }
         try disk.syncDirectory(folder)
     }
