@@ -59,12 +59,14 @@ final class FetchedFiles {
         return end
     }
 
-    /// The first step of a piece that is not kept; nil if the piece is not valid.
+    /// The first step of a piece that is not kept; nil if the piece is not valid, or has nothing
+    /// after `zxid`.
     func firstStep(of piece: [UInt8], after zxid: Zxid) throws(StorageError) -> HistoryFileScanner
         .Step?
     {
         let isValid = try append(piece, after: HistoryPosition(zxid: zxid))
-        let step = isValid ? try growing?.scanner.next() : nil
+        var step = isValid ? try growing?.scanner.next() : nil
+        if case .mark? = step, growing?.scanner.last == zxid { step = nil }
         try discard()
         return step
     }
