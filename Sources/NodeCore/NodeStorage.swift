@@ -19,6 +19,8 @@ final class NodeStorage {
     private var backpressure: LogBackpressure
     private let readers = PausedReaders()
     private var snapshotReceiver: SnapshotReceiver?
+    /// Whether the files of a wrong history may still be on the disk.
+    private var hasWrongHistory: Bool = false
     /// Called when the next snapshot has been written or has failed.
     private var snapshotCompletion: SnapshotCompletion?
 
@@ -193,6 +195,12 @@ final class NodeStorage {
 
     // MARK: A leader's state
 
+    /// Removes the history of a state that is wrong. `zxid` is the last transaction of this state.
+    func revokeHistory(through zxid: Zxid) {
+        history.restart(at: zxid, wasWrong: true)
+        hasWrongHistory = true
+    }
+
     /// Starts to receive a leader's whole state. Each part is written to the disk when it arrives.
     func beginReceivingState(_ zxid: Zxid) {
         let snapshotReceiver = SnapshotReceiver()
@@ -237,8 +245,11 @@ final class NodeStorage {
         reading.run { [readers] in readers.removeAll() }
         flushAppends()
         let (directory, log, position) = (directory, log, backpressure.position)
+        let wrongHistory = exchange(&hasWrongHistory, with: false) ? history : nil
         snapshots.queue.run { [snapshots] in
             snapshots.savedPosition = position
+            // Beside the right state, the next start would not know that the history is wrong.
+            if let wrongHistory { wrongHistory.sync(through: wrongHistory.last) }
             // The node leaves now, and comes back when there is space.
             if snapshotReceiver.lacksSpace {
                 snapshots.removeAllOldFiles(forLeadersState: true)

@@ -21,6 +21,13 @@ private final class Queues: NodeThreads {
     func post(_ job: @escaping NodeThreads.Job) {}
 }
 
+/// A writer that is so busy that it works only for a caller that waits.
+private struct BusyQueue: WorkQueue {
+    func run(after delay: Duration, _ work: @escaping @Sendable () -> Void) {}
+    func runAndWait<Answer>(_ work: () -> Answer) -> Answer { work() }
+    func assertIsCurrent() {}
+}
+
 @Suite struct NodeStorageTests {
     private let disk = MemoryDisk()
     private let threads = Queues()
@@ -36,18 +43,20 @@ private final class Queues: NodeThreads {
         return settings
     }
 
-    private func open() throws(StorageError) -> OpenedNode {
+    private func open(_ queues: HistoryQueues = .real()) throws(StorageError) -> OpenedNode {
         disk.restart()
         return try OpenedNode.open(settings, on: disk, now: 0, logger: logger) {
             start, committed, identity throws(StorageError) in
             ChangeHistory(
                 try HistoryFiles(in: "history", of: identity, through: committed, on: disk),
-                from: start, retention: RetentionPolicy(), queues: .real(), logger: logger)
+                from: start, retention: RetentionPolicy(), queues: queues, logger: logger)
         }
     }
 
-    private func openStorage(logBytes: Int = 0, transactions: Int = 0) throws -> NodeStorage {
-        var opened = try open()
+    private func openStorage(
+        logBytes: Int = 0, transactions: Int = 0, queues: HistoryQueues = .real()
+    ) throws -> NodeStorage {
+        var opened = try open(queues)
         try opened.epochs.setAccepted(1)
         try opened.epochs.setCurrent(1)
         guard let log = opened.log.take(), let history = opened.history else {
@@ -65,6 +74,29 @@ private final class Queues: NodeThreads {
         let header = TxnHeader(session: .none, cxid: 0, zxid: zxid, time: 0, type: txn.type)
         let record = TxnRecord(header: header, txn: txn, digest: nil)
         return Proposal(zxid: zxid, payload: record.payload)
+    }
+
+    @Test func `wrong history is gone before the right state is on the disk`() throws {
+        let busy = BusyQueue()
+        let storage = try openStorage(
+            queues: HistoryQueues(
+                writer: busy, reader: busy, longReader: busy, urgentReader: busy, feeder: busy,
+                clock: { .zero }))
+        defer { storage.stop() }
+        let zxid = Zxid(epoch: 1, counter: 1)
+        var tree = DataTree()
+        storage.history.applied(
+            tree.apply(try TxnRecord(payload: proposal(zxid, data: [1]).payload)))
+        storage.history.sync(through: zxid)
+        #expect(try HistoryFiles.hasChanges(in: "history", on: disk))
+
+        storage.revokeHistory(through: zxid)
+        storage.beginReceivingState(zxid)
+        storage.installReceivedState(bytes: 0, digest: nil, EpochEnds(), losesTransactions: false) {
+            _ in
+        }
+        threads.snapshots.sync {}
+        #expect(try !HistoryFiles.hasChanges(in: "history", on: disk))
     }
 
     @Test func `a node is behind if its log grows much while a snapshot is written`() throws {

@@ -266,6 +266,8 @@ package final class HistoryFiles {
         if cause == .wrong {
             segments = []
             older = nil
+            // This comes first, because it needs no space. The next start must not find these files.
+            try remove(try paths(but: []))
         } else if last > zxid || isTorn {
             try reopen(&segments, through: zxid)
         }

@@ -159,6 +159,8 @@ final class HistoryMember {
 
     /// Replaces the data on the disk with a leader's state. Nothing must be applied before `serve`.
     func install(_ state: [TxnResult]) {
+        if isWrong { history?.sync(through: applied) }
+        guard hasPower else { return }
         (log, appliedCount, snapshotCount) = (state, state.count, state.count)
         allowedFloor = max(allowedFloor, applied)
         divergence = nil
