@@ -23,7 +23,7 @@ extension ChangeHistory {
             write()
             var policy = retention
             do throws(StorageError) {
-                let base = state.withLock { $0.base }
+                let base = ledger.withLock { $0.window.base }
                 guard let limit = try files.maxSize(toFit: bytes, spare: spare, before: base) else {
                     return false
                 }
@@ -42,7 +42,7 @@ extension ChangeHistory {
     package func reclaimableBytes(keeping kept: Int) throws(StorageError) -> Int {
         try writer.runAndWait {
             Result { () throws(StorageError) in
-                try files.bytes(keeping: kept, before: state.withLock { $0.base }).spare
+                try files.bytes(keeping: kept, before: ledger.withLock { $0.window.base }).spare
             }
         }.get()
     }
@@ -54,7 +54,8 @@ extension ChangeHistory {
     package func shorten(by bytes: Int, now: Duration) throws(StorageError) -> Bool {
         try writer.runAndWait {
             Result { () throws(StorageError) in
-                let all = try files.bytes(keeping: 0, before: state.withLock { $0.base }).all
+                let all = try files.bytes(keeping: 0, before: ledger.withLock { $0.window.base })
+                    .all
                 var policy = retention
                 policy.historyBytes = min(all - bytes, policy.historyBytes)
                 return removeOld(policy, now: now)
@@ -67,17 +68,11 @@ extension ChangeHistory {
     func removeOld(_ policy: RetentionPolicy, now: Duration, unread: Zxid = .zero) -> Bool {
         files.bytesSincePurge = 0
         do throws(StorageError) {
-            let base = state.withLock { $0.base }
+            let base = ledger.withLock { $0.window.base }
             let expired = try files.expire(policy, now: now, before: base, unread: unread)
-            let floor = files.floor
             // The floor is raised before the files are removed, so that no reader looks for them
             // any more.
-            state.withLock { state in
-                if let floor, floor > state.filesFloor {
-                    state.filesFloor = floor
-                    state.hasHole = false
-                }
-            }
+            if let floor = files.floor { ledger.withLock { $0.note(.purged(floor: floor)) } }
             publishListing()
             try files.remove(expired)
             return !expired.isEmpty

@@ -35,7 +35,7 @@ extension ChangeHistory {
     ///   - complete: Called on a background thread.
     package func expire(now: Duration, complete: @escaping @Sendable () -> Void) {
         guard let age = retention.statedHistoryTime else { return complete() }
-        let revocations = state.withLock { $0.revocations }
+        let revocations = revocations
         readInBackground { reader throws(HistoryGone) -> (unread: Zxid, last: ExpiredHistory?) in
             let unread = try reader.states(at: (now - age).milliseconds, now: now.milliseconds)
                 .lowerBound
@@ -52,10 +52,8 @@ extension ChangeHistory {
             guard case .success(let found) = result else { return complete() }
             self.writer.run {
                 self.write()
-                let expired = self.state.withLock { state -> ExpiredHistory? in
-                    guard state.revocations == revocations else { return nil }
-                    state.expired = found.last ?? state.expired
-                    return state.isClosed || state.restartsAt != nil ? nil : state.expired
+                let expired = self.ledger.withLock {
+                    $0.expire(found.last, revocations: revocations)
                 }
                 if let expired { self.removeFiles(of: expired, unread: found.unread, now: now) }
                 complete()
@@ -70,7 +68,7 @@ extension ChangeHistory {
             guard removeOld(retention, now: now, unread: unread), let floor = files.floor,
                 floor <= unread
             else { return }
-            state.withLock { $0.expired?.through = max(expired.through, floor) }
+            ledger.withLock { $0.extendExpired(through: max(expired.through, floor)) }
             try files.save(ExpiredHistory(through: floor, time: expired.time))
         } catch {
             writingFailed(error)

@@ -77,7 +77,7 @@ extension [Change] {
     }
 }
 
-struct TransactionSize: Sendable {
+struct TransactionSize: Equatable, Sendable {
     var total = 0
     /// The size of the data and ACLs that the tree had before the transaction; a part of `total`.
     /// They were already in memory, so they do not increase the memory in use.

@@ -158,11 +158,11 @@ import ZnodeTree
     @Test func `a moment of many writes costs nothing, and asks writers to wait`() async throws {
         let recorder = try Recorder(windowBytes: 10_000)
         recorder.keepsUp = false
-        #expect(!recorder.history.isBehind)
+        #expect(recorder.history.backlog == .small)
         recorder.write(120)
-        #expect(recorder.history.isBehind)
+        #expect(recorder.history.backlog != .small)
         recorder.history.sync(through: recorder.last)
-        #expect(!recorder.history.isBehind)
+        #expect(recorder.history.backlog == .small)
         #expect(!recorder.history.isMissingPart)
         #expect(recorder.history.floor == .zero)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))
@@ -196,9 +196,9 @@ import ZnodeTree
             }
             recorder.apply(.multi(changes))
         }
-        #expect(recorder.history.isBehind)
+        #expect(recorder.history.backlog != .small)
         // Each transaction writes the ACLs to the disk again, so writers must wait.
-        #expect(recorder.history.isNearlyLost)
+        #expect(recorder.history.backlog == .nearlyLost)
         recorder.history.sync(through: recorder.last)
         #expect(recorder.history.floor == .zero)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))

@@ -390,7 +390,7 @@ import ZnodeTree
         recorder.write(20)
         recorder.disk.freeBytes = 0
         recorder.write(70)
-        #expect(!recorder.history.isBehind)
+        #expect(recorder.history.backlog == .small)
         #expect(recorder.history.isMissingPart)
         recorder.disk.freeBytes = nil
         recorder.history.sync(through: recorder.last)

@@ -1,4 +1,3 @@
-import DequeModule
 package import Jute
 import Storage
 import Synchronization
@@ -27,11 +26,7 @@ extension ChangeHistory {
     private func piece(after place: HistoryPosition, through limit: Zxid)
         -> [UInt8]?
     {
-        let isWritten = state.withLock { state in
-            let next = state.window.firstIndex(after: state.written)
-            return state.restartsAt == nil
-                && (next == state.window.count || state.window[next].zxid > limit)
-        }
+        let isWritten = ledger.withLock { $0.hasWritten(through: limit) }
         let listing = listing.withLock { $0 }
         guard isWritten, let (segment, next) = listing.files(after: place.zxid) else { return nil }
         do throws(StorageError) {

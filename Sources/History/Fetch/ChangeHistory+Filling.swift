@@ -23,20 +23,18 @@ extension ChangeHistory {
 
     /// Whether the files still have this hole.
     private func isOpen(_ hole: Hole) -> Bool {
-        state.withLock {
-            $0.hasHole && $0.filesFloor == hole.through && $0.restartsAt == nil
-        }
+        ledger.withLock { $0.holeEnd } == hole.through
     }
 
     /// Whether history before the floor is missing, which other members may have.
-    package var hasHole: Bool { state.withLock { $0.hasHole } }
+    package var hasHole: Bool { ledger.withLock { $0.hasHole } }
 
     /// How often this node has found out that a part of its history was wrong or never committed.
     /// Events from this part may already have been sent.
-    package var revocations: Int { state.withLock { $0.revocations } }
+    package var revocations: Int { ledger.withLock { $0.revocations } }
 
     /// Whether the last attempt to fill a hole had no room for all of the missing history.
-    package var lacksSpace: Bool { state.withLock { $0.lacksSpace } }
+    package var lacksSpace: Bool { ledger.withLock { $0.lacksSpace } }
 
     /// Calls `complete` with the missing part of the history, or with nil if no part is missing. It
     /// may be called on a background thread.
@@ -46,11 +44,7 @@ extension ChangeHistory {
             // If the file after the hole does not exist yet, `write` creates it and updates
             // `files.older`.
             write()
-            // After a failed write or new damage, the files do not show yet where the hole begins.
-            let end = state.withLock {
-                $0.hasHole && $0.restartsAt == nil && $0.unreadable.isEmpty ? $0.filesFloor : nil
-            }
-            guard let through = end else { return complete(nil) }
+            guard let through = ledger.withLock({ $0.holeEnd }) else { return complete(nil) }
             let before = files.older
             complete(
                 Hole(
@@ -98,7 +92,7 @@ extension ChangeHistory {
             if isSame { return true }
             logger.warning(
                 "removed history before \(hole.through): the others have other transactions")
-            state.withLock { $0.revocations += 1 }
+            ledger.withLock { $0.note(.revoked) }
             return false
         }
     }
@@ -110,7 +104,7 @@ extension ChangeHistory {
             guard isOpen(hole) else { return nil }
             let hasSpace = try files.makeRoom(
                 forPiece: piece.count, retentionBytes: retention.historyBytes)
-            state.withLock { $0.lacksSpace = !hasSpace }
+            ledger.withLock { $0.note(.storedPiece(hasRoom: hasSpace)) }
             return hasSpace
                 ? try files.storeFetched(piece, after: place, through: hole.through) : nil
         }
@@ -120,22 +114,18 @@ extension ChangeHistory {
         guard isOpen(hole) else { return false }
         let lacksRoom = files.filling?.lacksRoom ?? false
         // The files may have the pieces even if a later step has failed.
-        let isAdopted: Void? = reportingErrors { () throws(StorageError) in try files.adoptFetched() }
-        publishListing()
-        guard let floor = files.floor, isAdopted != nil || floor < hole.through else { return false }
-        state.withLock { state in
-            // Meanwhile, a leader's state may have replaced the history, or a reader may have found
-            // a damaged file.
-            guard state.restartsAt == nil, state.unreadable.isEmpty else { return }
-            state.filesFloor = floor
-            state.hasHole = files.hasHole
-            state.lacksSpace = lacksRoom
+        let isAdopted: Void? = reportingErrors { () throws(StorageError) in try files.adoptFetched()
         }
+        publishListing()
+        guard let extent = files.extent, isAdopted != nil || extent.floor < hole.through else {
+            return false
+        }
+        ledger.withLock { $0.note(.filled(extent, lacksRoom: lacksRoom)) }
         if lacksRoom {
             logger.warning(
-                "this node has room for only the newest part of the history, after \(floor)")
+                "this node has room for only the newest part of the history, after \(extent.floor)")
         } else {
-            logger.info("the history reaches back to \(floor) again")
+            logger.info("the history reaches back to \(extent.floor) again")
         }
         return true
     }

@@ -238,6 +238,10 @@ package final class HistoryFiles {
     /// The files have every transaction after this zxid; nil if there are no files.
     package var floor: Zxid? { segments.first?.base }
 
+    var extent: HistoryLedger.Files? {
+        floor.map { HistoryLedger.Files(floor: $0, hasHole: hasHole) }
+    }
+
     // MARK: Writing
 
     /// Why there may be a hole between the history in the files and the next transaction. The cases

@@ -19,24 +19,7 @@ package struct Incarnation: Hashable, Sendable {
 extension ChangeHistory {
     /// The ACL that a znode has last got, if that change is in memory.
     package func recentACL(of znode: Incarnation) -> [ACL]? {
-        state.withLock { $0.recentACLs.isEmpty ? nil : $0.recentACLs[znode]?.acl }
-    }
-}
-
-extension ChangeHistory.State {
-    mutating func rememberACL(of transaction: HistoricTransaction) {
-        guard transaction.operation == .setACL, let change = transaction.changes.first else {
-            return
-        }
-        recentACLs[Incarnation(change.path, change.znode)] = (transaction.zxid, change.znode.acl)
-    }
-
-    mutating func forgetACL(of transaction: HistoricTransaction) {
-        guard transaction.operation == .setACL, let change = transaction.changes.first,
-            case let znode = Incarnation(change.path, change.znode),
-            recentACLs[znode]?.zxid == transaction.zxid
-        else { return }
-        recentACLs[znode] = nil
+        ledger.withLock { $0.window.acl(of: znode) }
     }
 }
 

@@ -1,4 +1,3 @@
-import DequeModule
 package import Jute
 import Logging
 import Storage
@@ -7,10 +6,10 @@ import Synchronization
 /// Functions that read the history. Any thread may call them.
 extension ChangeHistory {
     /// The history has every transaction after this zxid.
-    package var floor: Zxid { state.withLock { $0.floor } }
+    package var floor: Zxid { ledger.withLock { $0.floor } }
 
     /// The last transaction of the served tree, and so of the history.
-    package var last: Zxid { state.withLock { $0.visible } }
+    package var last: Zxid { ledger.withLock { $0.visible } }
 
     /// Transactions after a zxid, if they are in memory.
     ///
@@ -19,16 +18,7 @@ extension ChangeHistory {
     ///   - limit: The largest number of transactions.
     /// - Returns: The transactions, or `.onDisk`, or `.gone`.
     package func recentTransactions(after zxid: Zxid, limit: Int = 256) -> Excerpt {
-        state.withLock { state in
-            if zxid < state.floor { return .gone(floor: state.floor) }
-            if zxid >= state.visible { return .transactions([], through: state.visible) }
-            if zxid < state.base { return .onDisk }
-            let start = state.window.firstIndex(after: zxid)
-            let found = state.window[start...].prefix(limit).prefix { $0.zxid <= state.visible }
-            let isAll = start + found.count == state.window.count
-            return .transactions(
-                Array(found), through: isAll ? state.visible : found.last?.zxid ?? state.visible)
-        }
+        ledger.withLock { $0.excerpt(after: zxid, limit: limit) }
     }
 
     /// Transactions after a zxid, read from the disk.
@@ -47,7 +37,7 @@ extension ChangeHistory {
     }
 
     private func readFiles(after zxid: Zxid) -> Excerpt {
-        let (floor, base, visible) = state.withLock { ($0.floor, $0.base, $0.visible) }
+        let (floor, base, visible) = ledger.withLock { ($0.floor, $0.window.base, $0.visible) }
         if zxid < floor { return .gone(floor: floor) }
         guard let (segment, next) = listing.withLock({ $0.files(after: zxid) }) else {
             return .gone(floor: floor)
@@ -101,18 +91,11 @@ extension ChangeHistory {
     func handleReadError(_ segment: HistorySegment, next: HistorySegment?, _ error: StorageError)
         -> Zxid
     {
-        let (isLoss, floor) = state.withLock { state in
-            // If the file was purged before it could be read, nothing is lost.
-            let end = next?.base ?? state.base
-            guard error.isLasting, end > state.filesFloor else { return (false, state.floor) }
-            state.unreadable.append(segment)
-            // What the memory still has is written again. Other members can fetch only from files.
-            if end >= state.base {
-                state.requestRewrite(now: now)
-            } else {
-                state.raiseFloor(before: end, now: now)
-            }
-            return (true, state.floor)
+        let (isLoss, floor) = ledger.withLock { ledger in
+            (
+                error.isLasting && ledger.noteUnreadable(segment, end: next?.base, now: now),
+                ledger.floor
+            )
         }
         if isLoss {
             logger.error("part of the history is lost: \(error)")

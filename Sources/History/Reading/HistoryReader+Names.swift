@@ -87,7 +87,7 @@ extension HistoryReader {
     private func blockStarts(of subject: HistoryFilter, after zxid: Zxid, through now: Zxid)
         throws(HistoryGone) -> [[UInt8]]
     {
-        let end = min(now, history.state.withLock { $0.base })
+        let end = min(now, history.ledger.withLock { $0.window.base })
         let walk = HistoryKey.Walk(subject)
         var names: Set<[UInt8]> = []
         var position = zxid

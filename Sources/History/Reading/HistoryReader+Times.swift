@@ -32,7 +32,7 @@ extension HistoryReader {
     ///
     /// - Throws: An error if the history does not reach back to `time`.
     package func states(at time: Int64, now: Int64) throws(HistoryGone) -> ClosedRange<Zxid> {
-        let (floor, last, expired, revocations) = history.state.withLock {
+        let (floor, last, expired, revocations) = history.ledger.withLock {
             ($0.floor, $0.visible, $0.expired, $0.revocations)
         }
         if let expired, time < expired.time { throw HistoryGone(floor: floor) }

@@ -1,4 +1,3 @@
-import DequeModule
 package import Jute
 import Logging
 import Storage
@@ -63,24 +62,11 @@ extension ChangeHistory {
         }
     }
 
-    /// The last transactions in memory up to a zxid.
-    ///
-    /// - Parameters:
-    ///   - zxid: The last transaction to return.
-    ///   - limit: The largest number of transactions.
-    /// - Returns: `transactions` has every transaction after the zxid `after`, up to `zxid`. Nil if
-    ///   the transaction `zxid` is no longer in memory.
+    /// See `HistoryWindow.transactions(through:limit:)`.
     fileprivate func recentTransactions(
         through zxid: Zxid, limit: Int
     ) -> (transactions: [HistoricTransaction], after: Zxid)? {
-        state.withLock { state in
-            guard zxid > state.base else { return nil }
-            let end = state.window.firstIndex(after: zxid)
-            let start = max(0, end - limit)
-            let after =
-                start == 0 ? state.base : state.window[start].zxid.previous
-            return (Array(state.window[start..<end]), after)
-        }
+        ledger.withLock { $0.window.transactions(through: zxid, limit: limit) }
     }
 }
 
@@ -287,7 +273,7 @@ package struct HistoryReader {
 
     /// The file with the next transactions after a zxid. Used when they are no longer in memory.
     func file(after zxid: Zxid) throws(HistoryGone) -> File {
-        let (base, floor) = history.state.withLock { ($0.base, $0.floor) }
+        let (base, floor) = history.ledger.withLock { ($0.window.base, $0.floor) }
         let listing = history.listing.withLock { $0 }
         guard zxid >= floor, let (segment, next) = listing.files(after: zxid) else {
             throw HistoryGone(floor: floor)

@@ -137,7 +137,7 @@ final class HistoryMember {
 
     func apply(_ result: TxnResult) {
         guard let history else { return }
-        if history.isNearlyLost { note(.slowDisk) }
+        if history.backlog == .nearlyLost { note(.slowDisk) }
         if appliedCount == log.count { log.append(result) }
         appliedCount += 1
         history.applied(result)

@@ -12,6 +12,7 @@ extension HistoryTrial {
     func checkPromises(of member: HistoryMember) {
         guard let process = member.process else { return }
         let history = process.history
+        if let rule = history.brokenInvariant { fail("\(member.id) breaks the invariant: \(rule)") }
         if history.last != member.applied {
             fail("the history of \(member.id) ends at \(history.last), not at \(member.applied)")
         }
@@ -167,7 +168,9 @@ extension HistoryTrial {
             allowance = 2
             process.queues.runDue(on: .writer)
         }
-        if process.history.isNearlyLost { fail("\(member.id) does not catch up after a loss") }
+        if process.history.backlog == .nearlyLost {
+            fail("\(member.id) does not catch up after a loss")
+        }
     }
 
     /// Ends the faults. Then every member must get the longest history that any has.
