@@ -27,6 +27,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     case logReadForLearner, stateTransferWasLong, boundedLossFound, unboundedLossFound
     case servedDuringCatchUp
     case lossMadeGood, emptyDiskTrusted, snapshotWritten, snapshotOfEarlierState, logPurged
+    case realHistoryRead
 
     // Changes of the members and of the leader.
     case membersChanged, changeDisturbed, leadershipHandedOver, changesWentSmoothly

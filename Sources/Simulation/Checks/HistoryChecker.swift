@@ -1,3 +1,4 @@
+import History
 import Jute
 import Replica
 import ZnodeTree
@@ -83,6 +84,19 @@ struct HistoryChecker {
         }
         guard entries[place].digest == digest else {
             throw PropertyViolation("there are two states at \(zxid)")
+        }
+    }
+
+    /// Checks what a node's real history has between two zxids.
+    func compare(_ kept: [HistoricTransaction], after: Zxid, through: Zxid)
+        throws(PropertyViolation)
+    {
+        let expected = entries.filter {
+            $0.zxid > after && $0.zxid <= through && !$0.changes.isEmpty
+        }
+        let found = kept.filter { $0.changes.contains { $0.path != SystemPath.config } }
+        guard found.map(\.zxid) == expected.map(\.zxid) else {
+            throw PropertyViolation("a history has other transactions after \(after)")
         }
     }
 

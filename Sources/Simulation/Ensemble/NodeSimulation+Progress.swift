@@ -356,6 +356,10 @@ extension NodeSimulation {
             throw PropertyViolation("\(node.id) is not synchronized at the end")
         }
         try historyChecker.compare(replica.served.view())
+        if let threads = node.process?.threads, let kept = node.realHistory?.read(threads) {
+            try historyChecker.compare(kept.transactions, after: kept.floor, through: node.served)
+            count(.realHistoryRead)
+        }
         guard replica.receivedBytes == nil else {
             throw PropertyViolation("\(node.id) still waits for a state")
         }

@@ -104,6 +104,7 @@ final class EffectInterceptor: ReplicaEnvironment {
         guard let core = acting else { return }
         if losesTransactions { environment.fail("\(node.id) loses committed transactions") }
         hasUnservedState = true
+        node.realHistory?.didInstallState()
         core.installReceivedState(zxid, digest: digest, ends, losesTransactions: losesTransactions)
     }
 

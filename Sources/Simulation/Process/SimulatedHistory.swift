@@ -3,7 +3,7 @@ import Jute
 import NodeCore
 import ZnodeTree
 
-/// A history that keeps nothing, because `HistoryChecker` checks the changes. It can fall behind.
+/// The history of most runs. It keeps nothing, which is faster, but it can fall behind.
 final class SimulatedHistory: HistoryThread, @unchecked Sendable {
     private unowned let environment: NodeSimulation
     private(set) var last = Zxid.zero

@@ -17,6 +17,8 @@ final class SimulatedNode {
     private(set) var life = 0
     private(set) var process: SimulatedProcess?
     private(set) lazy var links = SimulatedLinks(of: self)
+    private(set) lazy var realHistory: RealHistory? =
+        environment.faults.hasRealHistory ? RealHistory(of: self) : nil
 
     enum PendingExit {
         case death(powerLoss: Bool)
@@ -122,9 +124,11 @@ final class SimulatedNode {
         links = SimulatedLinks(of: self)
         let logger = Logger(label: "") { _ in TraceHandler { [unowned self] in didLog($0) } }
         if life == 1, !environment.faults.beginsEmpty { allowEmptyDisk() }
+        let threads = SimulatedThreads(of: self)
         do throws(StorageError) {
             let opened = try OpenedNode.open(
-                settings, on: disk, now: environment.now, logger: logger)
+                settings, on: disk, now: environment.now, logger: logger,
+                keepHistory: realHistory?.opener(threads, logger: logger))
             let state = opened.peer.state
             try checkStart(state)
             environment.addTrace("\(id) starts at \(state.log.lastLogged), \(state.integrity)")
@@ -134,8 +138,10 @@ final class SimulatedNode {
             } else {
                 set(state.integrity)
             }
-            process = SimulatedProcess(opened, settings, of: self, logger: logger)
+            process = SimulatedProcess(opened, settings, of: self, threads: threads, logger: logger)
         } catch {
+            threads.discardWork()
+            realHistory?.didStop()
             guard disk.freeBytes == nil else {
                 environment.addTrace("\(id) cannot start: \(error)")
                 return environment.after(500) { [self] in start() }
@@ -152,6 +158,7 @@ final class SimulatedNode {
 
     private func didLog(_ line: String) {
         environment.addTrace("\(id): \(line)")
+        realHistory?.didLog(line)
         if line.hasPrefix("wrote snapshot") { environment.count(.snapshotWritten) }
         if line.hasPrefix("purged") { environment.count(.logPurged) }
     }
@@ -206,6 +213,7 @@ final class SimulatedNode {
 
     /// Ends the process, or cuts the power of the whole machine.
     func stop(powerLoss: Bool) {
+        realHistory?.didStop()
         // What the process releases must not remove its unfinished files.
         disk.changesUntilPowerLoss = 0
         (goesOnAt, waiting, answers, unanswered) = (0, [], [], [])
@@ -222,6 +230,7 @@ final class SimulatedNode {
     func replaceDisk(_ other: MemoryDisk) {
         precondition(replica == nil, "a node that runs has its disk")
         disk = other
+        realHistory?.didReplaceDisk()
         integrity = .empty
         end = LogEnd(epoch: 0, zxid: .zero)
     }

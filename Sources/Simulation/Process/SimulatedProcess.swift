@@ -1,4 +1,5 @@
 import ClientProtocol
+import History
 import Logging
 import NodeCore
 import Replica
@@ -9,27 +10,30 @@ final class SimulatedProcess {
     let core: Core
     let threads: SimulatedThreads
     let log: SimulatedLog
-    let history: SimulatedHistory
+    /// Nil if the node has the real history.
+    let history: SimulatedHistory?
     /// Nil if no client of the simulation uses ZooKeeper's protocol.
     private(set) var port: SimulatedPort?
     private let interceptor: EffectInterceptor
 
     init(
         _ opened: consuming OpenedNode, _ settings: NodeSettings, of node: SimulatedNode,
-        logger: Logger
+        threads: SimulatedThreads, logger: Logger
     ) {
         guard let openedLog = opened.log.take() else {
             preconditionFailure("the log has no other owner")
         }
-        threads = SimulatedThreads(of: node)
+        self.threads = threads
         log = SimulatedLog(openedLog, of: node, threads)
-        history = SimulatedHistory(in: node.environment)
+        let stub = SimulatedHistory(in: node.environment)
+        let used: any HistoryThread = opened.history ?? stub
+        history = used === stub ? stub : nil
         interceptor = EffectInterceptor(of: node)
         core = Core(
             opened: opened, settings: settings,
             environment: Core.Environment(
                 threads: threads, links: node.links, host: threads, logger: logger),
-            log: log, history: history,
+            log: log, history: used,
             random: SeededGenerator(seed: node.environment.random.next()),
             interceptor: interceptor)
         core.recoveryCoordinator.onRestart { [threads] in threads.restart() }

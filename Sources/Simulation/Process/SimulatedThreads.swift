@@ -16,7 +16,7 @@ final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
     private var planned: [Int: () -> Void] = [:]
     private var lastPlan = 0
     private var alarm = 0
-    private var queues: [QueueName: [() -> Void]] = [:]
+    private var queues: [Queue.Name: [() -> Void]] = [:]
     private var isBatchOpen = false
 
     init(of node: SimulatedNode) { self.node = node }
@@ -47,10 +47,19 @@ final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
         if posted.count == 1 { schedule(after: 0) { self.runPostedJobs() } }
     }
 
-    func makeQueue(_ name: QueueName) -> any WorkQueue { Queue(name: name, threads: self) }
+    func makeQueue(_ name: QueueName) -> any WorkQueue { Queue(name: .core(name), threads: self) }
+
+    func makeHistoryQueues() -> (writer: any WorkQueue, reader: any WorkQueue) {
+        (Queue(name: .historyWriter, threads: self), Queue(name: .historyReader, threads: self))
+    }
 
     private struct Queue: WorkQueue {
-        let name: QueueName
+        enum Name: Hashable {
+            case core(QueueName)
+            case historyWriter, historyReader
+        }
+
+        let name: Name
         let threads: SimulatedThreads
 
         func run(after delay: Duration, _ work: @escaping @Sendable () -> Void) {
@@ -61,7 +70,7 @@ final class SimulatedThreads: NodeThreads, NodeHost, @unchecked Sendable {
             guard threads.queues[name]?.count == 1 else { return }
             let environment = threads.environment
             let isLong =
-                name == .snapshot && !environment.haveAllComeBack
+                name == .core(.snapshot) && !environment.haveAllComeBack
                 && threads.node.core?.isSavingSnapshot == true
             threads.inBackground(
                 after: environment.randomDelay(

@@ -37,6 +37,8 @@ struct FaultProfile {
     let reserveBytes: Int
     /// See `NodeSettings.longLogBytes`.
     let longLogBytes: Int
+    /// Otherwise the nodes have a `SimulatedHistory`.
+    let hasRealHistory: Bool
 
     /// The time for the round trips and syncs of an election, a synchronization and a write.
     var failover: Int64 { 20 * delay + 6 * syncDelay }
@@ -47,6 +49,7 @@ struct FaultProfile {
         directory = .init(dataDirectory: "/data", logDirectory: seed % 5 == 2 ? "/logs" : nil)
         reserveBytes = seed % 3 == 0 ? 0 : 32 << 10
         longLogBytes = seed % 11 == 5 ? 10_000 : .max
+        hasRealHistory = [5, 10, 16].contains(seed % 23)
         delay = .random(in: 1...40, using: &random)
         syncDelay = .random(in: 1...60, using: &random)
         lossRate = .random(in: 3...100, using: &random)

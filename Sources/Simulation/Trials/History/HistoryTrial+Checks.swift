@@ -69,14 +69,8 @@ extension HistoryTrial {
         let (last, result) = (
             member.applied, JobResult<Result<[HistoricTransaction], HistoryGone>>()
         )
-        process.history.readInBackground { reader throws(HistoryGone) -> [HistoricTransaction] in
-            var found: [HistoricTransaction] = []
-            try reader.forEachBackward(HistoryFilter(.root, .subtree), after: start, through: last)
-            {
-                found.append($0)
-                return true
-            }
-            return found.reversed()
+        process.history.readInBackground { reader throws(HistoryGone) in
+            try reader.allTransactions(after: start, through: last)
         } complete: {
             result.value = $0
         }
