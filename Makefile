@@ -139,6 +139,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	@scripts/install-dependencies test
 	$(BUILD_RELEASE) --product Simulate
 	.build/release/Simulate --seeds $(or $(SEEDS),750)
+	.build/release/Simulate --history --seeds 10000
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
 	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests'
