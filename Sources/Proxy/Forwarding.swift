@@ -132,7 +132,9 @@ struct Forwarding: Sendable {
             answer.stream == nil
         else { return nil }
         guard isOfEvents else {
-            return answer.status == 200 && sent.headers["If-None-Match"] != nil ? nil : sent
+            // A missing znode is no news for a client that has the tag of one.
+            return sent.headers["If-None-Match"] != nil && [304, 404].contains(answer.status)
+                ? sent : nil
         }
         // Any other body, such as a problem, goes to the client as it is.
         guard let batch = try? JSONParser.parse(answer.body), batch["events"] == .array([]),

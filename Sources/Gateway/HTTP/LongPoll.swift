@@ -141,9 +141,11 @@ final class LongPoll: Sendable {
     /// - Returns: The answer, if the attempt has found one.
     /// - Throws: `busy` if too many requests are waiting, and the errors of the attempt.
     private func begin(_ kind: String, _ interests: [Interest]) throws(Problem) -> Reply? {
-        // A client with a session learns the members when it renews that.
+        // A client with a session learns the members when it renews that. A wait with `until` cannot
+        // begin again, because it would miss a change that is undone in between.
         let followsMembers =
             call.method == .get && call.session == nil && call.headers["Aviary-Members"] != nil
+            && !call.query.contains("until")
         let id = try node.beginWait(
             call, kind: kind, interests: interests, for: call.wait, followsMembers: followsMembers,
             signal: handleTrigger)

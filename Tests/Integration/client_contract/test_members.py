@@ -97,7 +97,7 @@ def test_programs_outlive_all_their_members(busy, launch, tmp_path):
 def test_a_wait_through_the_proxy_outlasts_a_change_of_the_members(busy, tmp_path):
     def waiting():
         with node.client() as admin:
-            return admin.get("/v1/watchers").text.count('"/outlasting"')
+            return admin.get("/v1/watchers").text.count('"/outlasting')
 
     node = busy.members[0]
     variables = busy.login_variables | {"AVIARY_ENDPOINTS": f"https://127.0.0.1:{node.port}"}
@@ -106,10 +106,12 @@ def test_a_wait_through_the_proxy_outlasts_a_change_of_the_members(busy, tmp_pat
         polls = [
             proxy.curl("/v1/events?path=/outlasting&include=value&wait=5m"),
             proxy.curl("/v1/znodes/outlasting?wait=5m", "-H", f"If-None-Match: {tag}"),
+            proxy.curl("/v1/znodes/outlasting/child?until=exists&wait=5m"),
         ]
-        eventually(lambda: waiting() == len(polls), "both wait")
+        eventually(lambda: waiting() == len(polls), "all wait")
         busy.replace(busy.members[2])
         proxy.http.put(znode("/outlasting"), "new").expect(200)
+        proxy.http.put(znode("/outlasting/child"), "new").expect(201)
         for poll in polls:
             assert '"text":"new"' in poll.communicate(timeout=30)[0]
 
