@@ -19,8 +19,6 @@ final class NodeStorage {
     private var backpressure: LogBackpressure
     private let readers = PausedReaders()
     private var snapshotReceiver: SnapshotReceiver?
-    /// Whether the files of a wrong history may still be on the disk.
-    private var hasWrongHistory: Bool = false
     /// Called when the next snapshot has been written or has failed.
     private var snapshotCompletion: SnapshotCompletion?
 
@@ -195,12 +193,6 @@ final class NodeStorage {
 
     // MARK: A leader's state
 
-    /// Removes the history of a state that is wrong. `zxid` is the last transaction of this state.
-    func revokeHistory(through zxid: Zxid) {
-        history.restart(at: zxid, wasWrong: true)
-        hasWrongHistory = true
-    }
-
     /// Starts to receive a leader's whole state. Each part is written to the disk when it arrives.
     func beginReceivingState(_ zxid: Zxid) {
         let snapshotReceiver = SnapshotReceiver()
@@ -235,9 +227,11 @@ final class NodeStorage {
     ///   - ends: The last transaction of each epoch in the history of the state.
     ///   - losesTransactions: Whether the replaced data have committed transactions that the
     ///     received state does not contain.
+    ///   - replacesWrongState: Whether the served state may be wrong, and so its history too.
     ///   - complete: Called on another thread.
     func installReceivedState(
         bytes: Int, digest: SnapshotDigest?, _ ends: EpochEnds, losesTransactions: Bool,
+        replacesWrongState: Bool,
         then complete: @escaping @Sendable (Result<Void, StorageError>) -> Void
     ) {
         guard let snapshotReceiver = snapshotReceiver.take() else { return }
@@ -245,11 +239,11 @@ final class NodeStorage {
         reading.run { [readers] in readers.removeAll() }
         flushAppends()
         let (directory, log, position) = (directory, log, backpressure.position)
-        let wrongHistory = exchange(&hasWrongHistory, with: false) ? history : nil
-        snapshots.queue.run { [snapshots] in
+        if replacesWrongState { history.restart(at: history.last, wasWrong: true) }
+        snapshots.queue.run { [snapshots, history] in
             snapshots.savedPosition = position
             // Beside the right state, the next start would not know that the history is wrong.
-            if let wrongHistory { wrongHistory.sync(through: wrongHistory.last) }
+            if replacesWrongState { history.sync(through: history.last) }
             // The node leaves now, and comes back when there is space.
             if snapshotReceiver.lacksSpace {
                 snapshots.removeAllOldFiles(forLeadersState: true)

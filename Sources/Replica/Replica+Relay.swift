@@ -10,6 +10,9 @@ extension Replica {
     /// gets all of them, in order.
     package var canRelay: Bool { status.isSynchronized && !isStopping }
 
+    /// Whether the served state may be wrong.
+    package var isDistrusted: Bool { digests.isDistrusted }
+
     /// Whether the served state is at worst old, and not wrong.
     package var isStateTrusted: Bool { status.hold == nil && !digests.isDistrusted }
 

@@ -90,9 +90,10 @@ private struct BusyQueue: WorkQueue {
         storage.history.sync(through: zxid)
         #expect(try HistoryFiles.hasChanges(in: "history", on: disk))
 
-        storage.revokeHistory(through: zxid)
         storage.beginReceivingState(zxid)
-        storage.installReceivedState(bytes: 0, digest: nil, EpochEnds(), losesTransactions: false) {
+        storage.installReceivedState(
+            bytes: 0, digest: nil, EpochEnds(), losesTransactions: false, replacesWrongState: true
+        ) {
             _ in
         }
         threads.snapshots.sync {}
@@ -190,7 +191,7 @@ private struct BusyQueue: WorkQueue {
         storage.receiveStateChunk(SnapshotFormat.end)
         storage.installReceivedState(
             bytes: 0, digest: nil, EpochEnds([EpochEnd(last: received, beginning: 0)]),
-            losesTransactions: false
+            losesTransactions: false, replacesWrongState: false
         ) { _ in done.signal() }
         done.wait()
         #expect(try directory.markers.storedLoss() != nil)
@@ -209,7 +210,7 @@ private struct BusyQueue: WorkQueue {
         done.wait()
         storage.installReceivedState(
             bytes: 0, digest: nil, EpochEnds([EpochEnd(last: received, beginning: 0)]),
-            losesTransactions: false
+            losesTransactions: false, replacesWrongState: false
         ) { result in
             #expect(throws: StorageError.self) { try result.get() }
             done.signal()

@@ -158,7 +158,7 @@ extension Core {
         let bytes = replica?.receivedBytes ?? 0
         storage.installReceivedState(
             bytes: bytes, digest: digest.map { SnapshotDigest(zxid: zxid, digest: $0) }, ends,
-            losesTransactions: losesTransactions
+            losesTransactions: losesTransactions, replacesWrongState: replica?.isDistrusted == true
         ) { [threads] result in
             threads.post { core in
                 switch result {

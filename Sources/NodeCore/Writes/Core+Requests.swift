@@ -94,7 +94,7 @@ extension Core {
         logger.critical("\(reason)")
         // The history is marked as wrong now, before the new state arrives. If the node restarts in
         // between, it still knows that its history is wrong.
-        storage.revokeHistory(through: served.read { $0.lastApplied })
+        storage.history.restart(at: served.read { $0.lastApplied }, wasWrong: true)
         replica?.distrust(reason, now: now)
     }
 

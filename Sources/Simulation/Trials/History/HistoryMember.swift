@@ -125,8 +125,6 @@ final class HistoryMember {
 
     func stop(powerLoss: Bool, using random: inout SeededGenerator) {
         process.take()?.queues.discardJobs()
-        // The next process has to find it out again.
-        if isWrong { divergence = .wrong(isKnown: false) }
         guard powerLoss else { return disk.restart() }
         disk.crash(using: &random)
         // What a failed sync has lost is damage now.
@@ -159,7 +157,10 @@ final class HistoryMember {
 
     /// Replaces the data on the disk with a leader's state. Nothing must be applied before `serve`.
     func install(_ state: [TxnResult]) {
-        if isWrong { history?.sync(through: applied) }
+        if isWrong {
+            distrust()
+            history?.sync(through: applied)
+        }
         guard hasPower else { return }
         (log, appliedCount, snapshotCount) = (state, state.count, state.count)
         allowedFloor = max(allowedFloor, applied)
