@@ -74,8 +74,11 @@ extension ChangeHistory {
             // any more.
             if let floor = files.floor { ledger.withLock { $0.note(.purged(floor: floor)) } }
             publishListing()
+            guard !expired.isEmpty else { return false }
             try files.remove(expired)
-            return !expired.isEmpty
+            // This may need space, so it comes last.
+            try files.saveWhatIsMissing()
+            return true
         } catch {
             logger.error("old history cannot be removed: \(error)")
             return false

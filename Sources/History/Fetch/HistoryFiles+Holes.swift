@@ -118,13 +118,13 @@ extension HistoryFiles {
         if filling?.droppedBytes ?? 0 > 0 { origin = older?.segments.first?.base ?? base }
         if older?.isConfirmed == false { try saveGap(Gap(base: base, isDoubtful: true)) }
         segments = try fetched.rename() + segments
-        if let known = older {
-            guard known.isConfirmed, known.end == base else { return }
-            // If the last of these files is empty, the next one has its name.
-            segments = known.segments.filter { $0.base < base } + segments
+        // If the last file before the hole is empty, the next one has its name.
+        older?.segments.removeAll { $0.base >= base }
+        if let known = older, known.isConfirmed, known.end == base {
+            segments = known.segments + segments
             older = nil
         }
-        try saveGap(floor.flatMap { $0 > origin ? Gap(base: $0) : nil })
+        try saveWhatIsMissing()
     }
 }
 

@@ -31,14 +31,15 @@ extension HistoryFiles {
             total -= sizes.removeFirst()
             files.removeFirst()
         }
-        let hasExpired = files.count < allSegments.count
+        // History before the oldest kept file is removed on purpose, so it does not count as missing.
+        let expiredCount = allSegments.count - files.count
+        if expiredCount > 0 {
+            origin = expiredCount == older?.segments.count ? older?.end ?? origin : files[0].base
+        }
         let kept = Set(files.map(\.path))
         segments.removeAll { !kept.contains($0.path) }
         older?.segments.removeAll { !kept.contains($0.path) }
         if older?.segments.isEmpty == true { older = nil }
-        // History before the oldest kept file was removed on purpose, so it does not count as
-        // missing.
-        if hasExpired, let first = files.first { origin = first.base }
         // The folder may also have unused files: if the history has two holes, the files before the
         // first hole are not used. The result includes them.
         return try paths(but: files)
@@ -97,10 +98,8 @@ extension HistoryFiles {
         try disk.exists(path) ? disk.size(of: path) : 0
     }
 
-    /// Removes the result of `expire`.
     func remove(_ paths: [String]) throws(StorageError) {
         if paths.isEmpty { return }
-        if let gap, gap.base < origin { try saveGap(nil) }
         for path in paths { try disk.remove(path) }
         try disk.syncDirectory(folder)
     }

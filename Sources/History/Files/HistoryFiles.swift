@@ -30,9 +30,10 @@ package final class HistoryFiles {
         /// exactly at `base`.
         var isDoubtful = false
     }
-    /// The history up to this zxid was removed on purpose, so it is not missing. A start knows that only
-    /// if there is no hole.
+    /// The history up to this zxid was removed on purpose, so it is not missing.
     var origin: Zxid = .zero
+    /// The content of the file `origin`, which exists only while history is missing.
+    private var savedOrigin: Zxid?
     let fetched: FetchedFiles
     /// Nil until the first piece of missing history arrives.
     var filling: Filling?
@@ -80,6 +81,10 @@ package final class HistoryFiles {
         for name in try disk.names(in: folder) where HistorySegment.isFetched(name) {
             try disk.remove("\(folder)/\(name)")
         }
+        savedOrigin = try disk.content(of: folder + "/origin").flatMap {
+            Zxid(parsing: String(decoding: $0, as: UTF8.self))
+        }
+        origin = savedOrigin ?? .zero
         var found = try disk.names(in: folder)
             .compactMap { HistorySegment(fileName: $0, in: folder) }
             .sorted { $0.base < $1.base }
@@ -96,10 +101,11 @@ package final class HistoryFiles {
         var rest = found.dropLast()
         segments = try chain(endingWith: found[found.count - 1], &rest, from: doubt)
         guard let last = rest.popLast() else {
-            if gap == nil { origin = floor ?? .zero }
+            if gap == nil, savedOrigin == nil { origin = floor ?? .zero }
             return
         }
         older = try end(of: chain(endingWith: last, &rest, from: nil), isConfirmed: doubt == nil)
+        if savedOrigin == nil, rest.isEmpty { origin = older?.segments.first?.base ?? .zero }
         if older == nil, let first = segments.first { try saveGap(Gap(base: first.base)) }
     }
 
@@ -190,7 +196,7 @@ package final class HistoryFiles {
         let known = try disk.content(of: folder + "/owner").flatMap { StorageIdentity($0) }
         if known?.history == owner.history { return }
         try removeAllFiles(but: [])
-        try disk.removeIfPresent(folder + "/gap")
+        for name in ["gap", "origin"] { try disk.removeIfPresent("\(folder)/\(name)") }
         try disk.syncDirectory(folder)
         try disk.write(owner.bytes, as: "owner", in: folder)
     }
@@ -222,18 +228,34 @@ package final class HistoryFiles {
     /// Saves the gap. Durable on return.
     func saveGap(_ gap: Gap?) throws(StorageError) {
         if gap == self.gap { return }
-        if let gap {
-            let text = "\(gap.base)" + (gap.isDoubtful ? " doubtful" : "")
-            try disk.write(Array(text.utf8), as: "gap", in: folder)
-        } else {
-            try disk.removeIfPresent(folder + "/gap")
-            try disk.syncDirectory(folder)
-        }
+        if gap != nil { try saveOrigin(origin) }
+        try save(gap.map { "\($0.base)" + ($0.isDoubtful ? " doubtful" : "") }, as: "gap")
         self.gap = gap
     }
 
+    /// Called when a hole may have closed, or `origin` has changed. Without files before a hole, the file
+    /// `origin` alone shows that history is missing.
+    func saveWhatIsMissing() throws(StorageError) {
+        if hasHole { try saveOrigin(origin) }
+        if older == nil { try saveGap(nil) }
+        if !hasHole { try saveOrigin(nil) }
+    }
+
+    private func saveOrigin(_ zxid: Zxid?) throws(StorageError) {
+        if zxid == savedOrigin { return }
+        try save(zxid?.description, as: "origin")
+        savedOrigin = zxid
+    }
+
+    /// Nil removes the file. Durable on return.
+    private func save(_ text: String?, as name: String) throws(StorageError) {
+        if let text { return try disk.write(Array(text.utf8), as: name, in: folder) }
+        try disk.removeIfPresent("\(folder)/\(name)")
+        try disk.syncDirectory(folder)
+    }
+
     /// Whether history is missing before the first file.
-    var hasHole: Bool { older != nil || (gap != nil && floor != origin) }
+    var hasHole: Bool { older != nil || floor ?? origin > origin }
 
     /// The files have every transaction after this zxid; nil if there are no files.
     package var floor: Zxid? { segments.first?.base }
@@ -287,7 +309,10 @@ package final class HistoryFiles {
             older = nil
             try reopen(&segments, through: zxid)
         }
-        if isOurs, !segments.isEmpty, last == zxid { return true }
+        if isOurs, !segments.isEmpty, last == zxid {
+            if !hasHole { try saveWhatIsMissing() }
+            return true
+        }
         try setAside(upTo: zxid, isConfirmed: isOurs)
         try removeAllFiles(but: older?.segments ?? [])
         try begin(at: zxid)
@@ -417,6 +442,8 @@ package final class HistoryFiles {
     /// later files.
     func drop(_ unreadable: HistorySegment) throws(StorageError) {
         guard let index = segments.firstIndex(where: { $0.path == unreadable.path }) else { return }
+        // Otherwise a start could take the loss of the oldest file for a purge.
+        try saveOrigin(origin)
         let before = Array(segments[..<index])
         segments.removeFirst(index + 1)
         if segments.isEmpty { file = nil }
