@@ -135,12 +135,17 @@ package final class HistoryFiles {
         last = survey.last
         size = survey.size
         if size < (try file.size()) {
+            // The records that follow may get other places, in a file of the same size.
+            try disk.removeIfPresent(segment.indexPath)
+            try disk.syncDirectory(folder)
             // The mark at the end of the file may be in the part that is cut off, so a new mark is
             // written.
             let mark = HistoryRecord.mark(last)
             try file.write(mark, at: size)
             size += mark.count
             try file.resize(to: size)
+            // A loss of power must not mix the old records with the new ones.
+            try file.sync()
         }
         self.file = file
         growing = GrowingIndex(survey.index)
