@@ -150,7 +150,7 @@ final class SnapshotManager: Sendable {
         var writer = try directory.snapshots.begin(view.lastApplied)
         try writer.append(view)
         let digest = SnapshotDigest(zxid: view.lastApplied, digest: view.digest)
-        try writer.seal(digest: view.lastApplied > .zero ? digest : nil)
+        try writer.seal(digest: digest)
         // When a node starts from this snapshot, it does not replay the transactions before the
         // snapshot. So these transactions must already be in the history files.
         history.sync(through: view.lastApplied)
