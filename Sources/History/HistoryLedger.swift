@@ -310,7 +310,7 @@ struct HistoryLedger {
     mutating func noteUnreadable(_ segment: HistorySegment, end: Zxid?, now: Duration) -> Bool {
         // If the file was purged before it could be read, nothing is lost.
         let end = end ?? window.base
-        guard end > files.floor else { return false }
+        guard end > files.floor || segment.base >= files.floor else { return false }
         unreadable.append(segment)
         // What the memory still has is written again. Other members can fetch only from files.
         if end >= window.base { requestRewrite(now: now) } else { lose(before: end, now: now) }
