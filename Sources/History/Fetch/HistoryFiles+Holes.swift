@@ -39,7 +39,7 @@ extension HistoryFiles {
             older?.isConfirmed = true
         } else {
             older = nil
-            for segment in known.segments { try remove(segment) }
+            try erase(known.segments.flatMap { [$0.path, $0.indexPath] })
             if let gap { try saveGap(Gap(base: gap.base)) }
         }
         return isSame

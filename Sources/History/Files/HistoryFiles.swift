@@ -298,7 +298,7 @@ package final class HistoryFiles {
             segments = []
             older = nil
             // This comes first, because it needs no space. The next start must not find these files.
-            try remove(try paths(but: []))
+            try erase(try paths(but: []))
         } else if last > zxid || isTorn {
             try reopen(&segments, through: zxid)
         }
@@ -347,6 +347,17 @@ package final class HistoryFiles {
     /// the newest file of the history.
     func removeAllFiles(but kept: [HistorySegment]) throws(StorageError) {
         for path in try paths(but: kept) { try disk.remove(path) }
+    }
+
+    /// Removes files whose changes are wrong. They are emptied first, because a removed file can come
+    /// back after a loss of power. Durable on return.
+    func erase(_ paths: [String]) throws(StorageError) {
+        var present: [String] = []
+        for path in paths where try disk.exists(path) {
+            try disk.open(path, .replace).sync()
+            present.append(path)
+        }
+        try remove(present)
     }
 
     /// All files and indices in the folder, except those of `kept`.
