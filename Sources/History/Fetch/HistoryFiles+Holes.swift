@@ -116,11 +116,12 @@ extension HistoryFiles {
         try removeAllFiles(but: segments + (older?.segments ?? []))
         guard let base = fetched.base ?? floor else { return }
         if filling?.droppedBytes ?? 0 > 0 { origin = older?.segments.first?.base ?? base }
-        if older?.isConfirmed == false { try saveGap(Gap(base: base, isDoubtful: true)) }
+        if let older { try saveGap(Gap(base: base, isDoubtful: !older.isConfirmed)) }
         segments = try fetched.rename() + segments
         // If the last file before the hole is empty, the next one has its name.
         older?.segments.removeAll { $0.base >= base }
         if let known = older, known.isConfirmed, known.end == base {
+            try known.segments.last?.finish(at: base, on: disk)
             segments = known.segments + segments
             older = nil
         }

@@ -69,6 +69,17 @@ package struct HistorySegment: Sendable {
             == HistoryRecord.mark(zxid)
     }
 
+    /// Ends the file with a mark for `zxid`, after its last valid record, unless it has that mark. Durable
+    /// on return.
+    func finish(at zxid: Zxid, on disk: any Disk) throws(StorageError) {
+        guard try disk.exists(path), try !ends(at: zxid, on: disk) else { return }
+        let file = try disk.open(path, .update)
+        guard let survey = try survey(file), survey.last == zxid else { return }
+        try file.write(HistoryRecord.mark(zxid), at: survey.size)
+        try file.resize(to: survey.size + HistoryRecord.markSize)
+        try file.sync()
+    }
+
     /// Writes the index of the file, without a sync. If a crash damages the index, it is built
     /// again.
     ///
