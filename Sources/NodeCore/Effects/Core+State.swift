@@ -36,7 +36,7 @@ extension Core: ReplicaEnvironment {
     }
 
     package func statusChanged(_ status: Status) {
-        operatorLog.report(status)
+        operatorLog.report(status, now: now)
         saveKindOfLeader()
         // The tree does not change until the next leader is established.
         if status.role == .looking { step(.diskMarks(DiskMark.all(in: served.view()))) }

@@ -14,6 +14,8 @@ struct OperatorLog {
     private var zooKeeperMembers = Throttle()
     private var counters: Throttle = Throttle()
     private var earlierDisks: Throttle = Throttle()
+    /// Nil while this node is not electing.
+    private var electingSince: Milliseconds?
     private var refusedLearners: Throttle = Throttle()
     private var mixedQueues = Throttle()
 
@@ -50,7 +52,11 @@ struct OperatorLog {
                 """
             )
         case .metEarlierDisk(let server):
-            guard earlierDisks.isDue(after: 60_000, now: now) else { return }
+            // A new connection first brings the sender's last vote, which may be from before its mark.
+            // If the disk is really an earlier one, such votes keep coming.
+            guard let electingSince, now - electingSince >= 1_000,
+                earlierDisks.isDue(after: 60_000, now: now)
+            else { return }
             logger.error(
                 """
                 server \(server) has an earlier disk than at its last start, so its vote does not count. \
@@ -78,7 +84,8 @@ struct OperatorLog {
         }
     }
 
-    func report(_ status: Status) {
+    mutating func report(_ status: Status, now: Milliseconds) {
+        electingSince = status.role == .looking ? electingSince ?? now : nil
         let state = status.role == .looking ? "electing" : "\(status.role) in \(status.phase)"
         var line = "\(state), epoch \(status.epoch)"
         if let leader = status.leader, status.role != .leading { line += ", leader \(leader)" }

@@ -222,3 +222,20 @@ def test_a_file_system_without_a_size_is_not_full(make_ensemble, tmp_path):
         ensemble.stop()
     finally:
         subprocess.run(["umount", "--lazy", folder], check=True)
+
+
+def test_ordinary_restarts_accuse_no_member_of_an_earlier_disk(make_ensemble):
+    def record():
+        return leader.http.get(znode(f"/aviary/members/{first.id}")).expect(200).json["text"]
+
+    ensemble = make_ensemble()
+    leader, (first, second) = ensemble.leader(), ensemble.followers()
+    earlier = record()
+    first.stop()
+    write(ensemble, "/missed", leader)
+    first.start().wait_ready()
+    eventually(lambda: record() != earlier, "it has a new mark")
+    # It gets the last vote of the first one, which is older than that mark.
+    second.stop()
+    second.start().wait_ready()
+    assert "earlier disk" not in second.process.output()
