@@ -90,7 +90,8 @@ def test_a_log_of_large_values_is_cut_by_its_size(make_ensemble):
     node = make_ensemble(["aviary"], {"snapSizeLimitInKb": 4096})[1]
     for number in range(10):
         node.http.put(znode("/large"), b"x" * 500_000).expect(201 if number == 0 else 200)
-    eventually(lambda: len(snapshots(node)) == 2, "one more than the first")
+    # The limit is drawn from 2 to 4 MiB each time, so these 5 MB can make two snapshots due.
+    eventually(lambda: len(snapshots(node)) in (2, 3), "one or two more than the first")
 
 
 def test_a_node_that_often_starts_anew_takes_its_snapshots(make_ensemble):
