@@ -99,9 +99,8 @@ def test_a_wait_through_the_proxy_outlasts_a_change_of_the_members(busy, tmp_pat
         with node.client() as admin:
             return admin.get("/v1/watchers").text.count('"/outlasting')
 
-    node = busy.members[0]
-    variables = busy.login_variables | {"AVIARY_ENDPOINTS": f"https://127.0.0.1:{node.port}"}
-    with RunningProxy(tmp_path, variables) as proxy:
+    with RunningProxy(tmp_path, busy.login_variables) as proxy:
+        node = proxy.node_in(busy)
         tag = proxy.http.put(znode("/outlasting"), "old").expect(201).headers["ETag"]
         polls = [
             proxy.curl("/v1/events?path=/outlasting&include=value&wait=5m"),
@@ -109,7 +108,7 @@ def test_a_wait_through_the_proxy_outlasts_a_change_of_the_members(busy, tmp_pat
             proxy.curl("/v1/znodes/outlasting/child?until=exists&wait=5m"),
         ]
         eventually(lambda: waiting() == len(polls), "all wait")
-        busy.replace(busy.members[2])
+        busy.replace(next(each for each in busy.members if each is not node))
         proxy.http.put(znode("/outlasting"), "new").expect(200)
         proxy.http.put(znode("/outlasting/child"), "new").expect(201)
         for poll in polls:
