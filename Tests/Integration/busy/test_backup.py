@@ -4,10 +4,9 @@ import subprocess
 
 import pytest
 from harness.application import CONFIG, COUNTER, QUEUE, SETTINGS, Harm
+from harness.managed import refused
+from harness.procedures import fill_large, read, spoil_configuration, warnings_in
 from harness.waiting import eventually
-from operations.managed import refused
-
-from .steps import fill_large, read, spoil_configuration, warnings_in
 
 pytestmark = pytest.mark.long
 

@@ -5,8 +5,7 @@ import json
 import pytest
 from harness.application import CONFIG, LEADER, SETTINGS
 from harness.client import document
-
-from .steps import entries, read
+from harness.procedures import entries, read
 
 pytestmark = pytest.mark.long
 

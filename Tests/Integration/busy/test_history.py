@@ -5,10 +5,17 @@ import re
 import pytest
 from harness.application import CONFIG, COUNTER, HEARTBEAT, IN_USE, QUEUE, SETTINGS
 from harness.client import znode
+from harness.managed import refused
+from harness.procedures import (
+    excepting,
+    fill_large,
+    moment,
+    read,
+    spoil_configuration,
+    warnings_in,
+    write,
+)
 from harness.waiting import eventually
-from operations.managed import refused
-
-from .steps import excepting, fill_large, moment, read, spoil_configuration, warnings_in, write
 
 
 def wait_for_many_writes(ensemble):

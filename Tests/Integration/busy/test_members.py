@@ -5,10 +5,9 @@ import shutil
 import pytest
 from harness.application import CONFIG
 from harness.client import znode
+from harness.managed import Node
+from harness.procedures import spoil_configuration
 from harness.waiting import eventually
-from operations.managed import Node
-
-from .steps import spoil_configuration
 
 pytestmark = pytest.mark.long
 

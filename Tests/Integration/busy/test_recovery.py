@@ -13,12 +13,11 @@ import pytest
 from harness.application import CONFIG, LEADER, QUEUE, SETTINGS, Harm
 from harness.client import tree
 from harness.faults import disk
+from harness.managed import refused
+from harness.procedures import entries, read
+from harness.recommended import start
 from harness.waiting import eventually
 from operations.administrator import commands_in
-from operations.managed import refused
-from operations.recommended import start
-
-from .steps import entries, read
 
 pytestmark = pytest.mark.long
 

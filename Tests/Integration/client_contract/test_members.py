@@ -9,11 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import aviary
 from harness.client import children, znode
+from harness.managed import succeeded
 from harness.processes import Process
+from harness.proxy import RunningProxy
+from harness.recommended import start
 from harness.waiting import eventually
-from operations.managed import succeeded
-from operations.recommended import start
-from proxy.running import RunningProxy
 
 from .busy import DRIVERS
 

@@ -5,8 +5,8 @@ import time
 
 from harness import aviary, tls
 from harness.client import Client
+from harness.managed import succeeded
 from harness.waiting import eventually
-from operations.managed import succeeded
 
 from .issuer import URL, make_lasting_authority
 

@@ -1,6 +1,6 @@
 """An issuer whose keys are recorded, because a JWT lasts at most a day.
 
-Unlike `identity.issuer`, it has a fixed address, and needs only the packages of `make test`.
+Unlike `harness.issuer`, it has a fixed address, and needs only the packages of `make test`.
 """
 
 import base64

@@ -4,8 +4,8 @@ import contextlib
 import socket
 
 from harness import aviary, earlier
+from harness.managed import Node, code_in, succeeded
 from harness.waiting import eventually
-from operations.managed import Node, code_in, succeeded
 
 from . import fifth_release, seventh_release, sixth_release
 from .issuer import Issuer

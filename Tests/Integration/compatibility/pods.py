@@ -3,8 +3,8 @@
 import contextlib
 
 from harness import earlier
+from harness.declared import Container, lose_data, wait_until_whole
 from harness.waiting import eventually
-from operations.declared import Container, lose_data, wait_until_whole
 
 from .issuer import make_lasting_authority
 from .managed import fixed_ports

@@ -4,7 +4,7 @@ import os
 
 import pytest
 from harness import aviary, earlier
-from operations.declared import lose_data
+from harness.declared import lose_data
 
 from . import pods
 

@@ -8,7 +8,7 @@ from client_contract.busy import DRIVERS
 from harness import aviary
 from harness.client import znode
 from harness.earlier import runs
-from proxy.running import RunningProxy
+from harness.proxy import RunningProxy
 
 READS = [["get"], ["get", "--recursive"], ["ls"], ["tree"], ["find"], ["du"]]
 

@@ -2,7 +2,7 @@ import contextlib
 import os
 
 import pytest
-from operations.networked import ManagedEnsemble
+from harness.networked import ManagedEnsemble
 
 
 @pytest.fixture(params=range(int(os.environ.get("AVIARY_RUNS", "1"))))

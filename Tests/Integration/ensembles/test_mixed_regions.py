@@ -5,8 +5,8 @@ import time
 
 import pytest
 from harness import earlier
+from harness.handover import Logs
 from harness.waiting import eventually
-from operations.handover import Logs
 
 from .users import DenseLoad, check_writes
 

@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.client import znode
+from harness.handover import Logs
 from harness.waiting import eventually
-from operations.handover import Logs
 
 from .test_failover import epochs
 from .users import AFTER_ANY_FAULT, DenseLoad, Users, check_writes, expect_line

@@ -7,9 +7,9 @@ import time
 
 from harness import aviary
 from harness.load import Load
+from harness.networked import ManagedEnsemble
 from harness.processes import Process
 from harness.waiting import eventually
-from operations.networked import ManagedEnsemble
 
 # The most seconds without an acknowledged write.
 AFTER_A_CLEAN_FAULT = 1

@@ -7,11 +7,11 @@ the application must be able to write; a test that leaves no quorum calls `busy.
 import contextlib
 
 import pytest
-from operations.managed import NO_DISK_ALARM, Node
-from operations.recommended import RecommendedEnsemble
 
 from . import tls
 from .application import Application
+from .managed import NO_DISK_ALARM, Node
+from .recommended import RecommendedEnsemble
 from .terminal import converse
 
 

@@ -4,11 +4,10 @@ import json
 import shutil
 import subprocess
 
-from harness import aviary
-from harness.processes import Process
-from harness.waiting import eventually
-
+from . import aviary
 from .managed import refused, succeeded
+from .processes import Process
+from .waiting import eventually
 
 
 class Container:

@@ -6,12 +6,12 @@ import json
 import re
 import socket
 
-from harness import aviary, tls
-from harness.access import bearer
-from harness.client import Client
-from harness.ports import free_port
-from harness.processes import Process
-from harness.waiting import eventually
+from . import aviary, tls
+from .access import bearer
+from .client import Client
+from .ports import free_port
+from .processes import Process
+from .waiting import eventually
 
 # One slow sync would raise an alarm for a minute, and `aviary status` would end with 1.
 NO_DISK_ALARM = {"fsync.warningthresholdms": 60_000}

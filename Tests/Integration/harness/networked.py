@@ -2,16 +2,16 @@
 
 import socket
 
-from harness import tls
-from harness.access import admin_token, bearer
-from harness.aviary import AviaryMember
-from harness.client import Client
-from harness.ensemble import Seat
 from harness.faults.networks import Network, NetworkedEnsemble
 from harness.faults.regions import Regions
-from harness.waiting import eventually
 
+from . import tls
+from .access import admin_token, bearer
+from .aviary import AviaryMember
+from .client import Client
+from .ensemble import Seat
 from .managed import Node
+from .waiting import eventually
 
 
 class ManagedEnsemble(NetworkedEnsemble):

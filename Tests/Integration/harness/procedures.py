@@ -1,10 +1,10 @@
-"""What several procedures do and check."""
+"""What several of the manual's procedures do and check on a busy ensemble."""
 
 import json
 import re
 
-from harness.application import CONFIG
-from harness.client import document, znode
+from .application import CONFIG
+from .client import document, znode
 
 
 def moment(ensemble):

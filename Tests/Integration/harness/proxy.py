@@ -2,11 +2,11 @@
 
 import subprocess
 
-from harness import aviary
-from harness.client import Client
-from harness.ports import free_port
-from harness.processes import Process
-from harness.waiting import eventually
+from . import aviary
+from .client import Client
+from .ports import free_port
+from .processes import Process
+from .waiting import eventually
 
 
 class RunningProxy:

@@ -3,11 +3,10 @@
 import shutil
 import subprocess
 
-from harness import aviary
-from harness.client import znode
-from harness.waiting import eventually
-
+from . import aviary
+from .client import znode
 from .managed import NO_DISK_ALARM, code_in, succeeded
+from .waiting import eventually
 
 
 def start(*nodes):

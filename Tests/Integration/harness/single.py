@@ -1,7 +1,10 @@
+"""One node with a literal configuration: `node` is not started, and `running` is shared."""
+
 import pytest
-from harness import aviary
-from harness.aviary import AviaryMember
-from harness.ensemble import Seat
+
+from . import aviary
+from .aviary import AviaryMember
+from .ensemble import Seat
 
 
 class Single(AviaryMember):

@@ -2,9 +2,8 @@ import threading
 
 import pytest
 from harness import tls
+from harness.issuer import Issuer
 from operations.conftest import founded, nodes, three
-
-from .issuer import Issuer
 
 __all__ = ["founded", "nodes", "three"]
 

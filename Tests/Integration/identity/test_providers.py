@@ -7,8 +7,8 @@ import uuid
 import pytest
 from harness import aviary, tls
 from harness.documents import blocks
+from harness.managed import refused
 from harness.waiting import eventually
-from operations.managed import refused
 
 PAGE = "docs/reference/sign-in.md"
 SECURITY = "docs/operations/security.md"

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 from harness import tls
 from harness.access import bearer
+from harness.managed import refused
 from harness.waiting import eventually
-from operations.managed import refused
 
 COLOR = "/v1/znodes/app/color"
 

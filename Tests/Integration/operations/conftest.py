@@ -5,11 +5,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import aviary
 from harness.machine import SYSTEMD, booted
+from harness.managed import Node
+from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
 
 from .machines import wait_for_status
-from .managed import Node
-from .recommended import RecommendedEnsemble
 
 
 @pytest.fixture

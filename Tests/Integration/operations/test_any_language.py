@@ -15,11 +15,11 @@ import pytest
 from harness import aviary, documents, tls
 from harness.client import znode
 from harness.processes import Process
+from harness.recommended import RecommendedEnsemble, start
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
 from .copies import EXAMPLES, Bash, Copy, Go, Link, Pair
-from .recommended import RecommendedEnsemble, start
 from .test_web_pages import add_certificate, web_name
 from .test_web_pages import page as page
 from .test_web_pages import public as public

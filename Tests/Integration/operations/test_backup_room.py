@@ -5,9 +5,8 @@ import os
 import pytest
 from harness import CANNOT
 from harness.faults import disks
+from harness.managed import NO_DISK_ALARM
 from harness.waiting import eventually
-
-from .managed import NO_DISK_ALARM
 
 MIB = 1 << 20
 SETTINGS = {"backup.interval": "1s", "disk.reserve": "2MiB", "preAllocSize": 1024}

@@ -5,9 +5,8 @@ import os
 import re
 import shutil
 
+from harness.managed import is_open, refused
 from harness.waiting import eventually
-
-from .managed import is_open, refused
 
 
 def restart(node, expecting):

@@ -2,8 +2,7 @@
 
 from harness import aviary
 from harness.access import token_of, write_tokens
-
-from .managed import NO_DISK_ALARM
+from harness.managed import NO_DISK_ALARM
 
 
 def test_a_context_keeps_two_ensembles_apart(make_ensemble, tmp_path):

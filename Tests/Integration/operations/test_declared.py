@@ -4,11 +4,10 @@ import json
 
 import pytest
 from harness import aviary
+from harness.declared import Container, lose_data, wait_until_whole
+from harness.managed import refused, succeeded
 from harness.ports import free_port
 from harness.waiting import eventually
-
-from .declared import Container, lose_data, wait_until_whole
-from .managed import refused, succeeded
 
 
 @pytest.fixture

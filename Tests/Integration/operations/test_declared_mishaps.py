@@ -11,10 +11,9 @@ import subprocess
 
 import pytest
 from harness import tls
+from harness.declared import Container, lose_data, wait_until_whole
 from harness.ports import free_port
 from harness.waiting import eventually
-
-from .declared import Container, lose_data, wait_until_whole
 
 OTHER_SECRET = "does not find the ensemble's CA"
 

@@ -5,10 +5,9 @@ import shutil
 from harness import aviary, tls
 from harness.access import replace_file
 from harness.joining import CHANGEABLE, join, members_command, newcomer
+from harness.managed import NO_DISK_ALARM
 from harness.tls import Authority
 from harness.waiting import eventually
-
-from .managed import NO_DISK_ALARM
 
 
 def wait_for(member, kind, count=1):

@@ -10,13 +10,13 @@ import pytest
 from harness import CANNOT, aviary
 from harness.client import Client, znode
 from harness.faults import disks
+from harness.handover import Logs, successor_in
+from harness.managed import refused, succeeded
 from harness.processes import Process
 from harness.waiting import eventually
 from tools.test_first_minutes import three_ports
 
-from .handover import Logs, successor_in
 from .machines import run, wait_for_status
-from .managed import refused, succeeded
 from .test_jobs import INIT, join
 
 

@@ -7,10 +7,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from harness.managed import code_in, forged, shorten_certificate
 from harness.waiting import eventually
 
 from .machines import copy, run, steps, wait_for_status
-from .managed import code_in, forged, shorten_certificate
 
 INIT, INVITE, JOIN, LOGIN = steps("operations/install", "Three machines")
 (REPLACE,) = steps("operations/members", "Adding or replacing a member")

@@ -4,9 +4,8 @@ from pathlib import Path
 
 import pytest
 from harness import aviary
-from proxy.running import RunningProxy
-
-from .managed import succeeded
+from harness.managed import succeeded
+from harness.proxy import RunningProxy
 
 SHOW = ("--", "sh", "-c", 'echo "token=$AVIARY_TOKEN"')
 

@@ -5,8 +5,7 @@ import re
 import pytest
 from harness import aviary, tls
 from harness.client import Client
-
-from .managed import is_open, refused
+from harness.managed import is_open, refused
 
 WAITS = "lacks the lines of its set-up"
 

@@ -4,11 +4,11 @@ import shlex
 import shutil
 
 import pytest
+from harness.managed import refused
+from harness.recommended import RecommendedEnsemble, start
 from harness.waiting import eventually
 
 from .administrator import commands_in
-from .managed import refused
-from .recommended import RecommendedEnsemble, start
 from .test_backup_room import backups
 
 

@@ -7,9 +7,8 @@ import time
 from harness import aviary, tls
 from harness.access import token_of, write_tokens
 from harness.client import Client
+from harness.managed import code_in, forged, is_open, refused, shorten_certificate, succeeded
 from harness.waiting import eventually
-
-from .managed import code_in, forged, is_open, refused, shorten_certificate, succeeded
 
 
 def number(node):

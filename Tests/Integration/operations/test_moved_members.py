@@ -11,13 +11,12 @@ from harness import CANNOT, aviary
 from harness.busy import BusyEnsemble
 from harness.client import znode
 from harness.ensemble import Seat
+from harness.managed import code_in, succeeded
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 from harness.zookeeper import JavaServer
 from kazoo.client import KazooClient
-
-from .managed import code_in, succeeded
 
 pytestmark = pytest.mark.long
 

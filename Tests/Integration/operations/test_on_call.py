@@ -12,10 +12,10 @@ from harness import CANNOT, aviary
 from harness.client import znode
 from harness.faults.disks import why_no_mounts
 from harness.prometheus import Prometheus
+from harness.recommended import RecommendedEnsemble, start
 from harness.waiting import eventually
 
 from .on_call import OnCall, configure_prometheus, instance
-from .recommended import RecommendedEnsemble, start
 
 NO_LEADER = ("AviaryNoLeader", "critical")
 HELD = ("AviaryCriticalAlarm", "critical", "held")

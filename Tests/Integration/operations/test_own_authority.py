@@ -6,11 +6,10 @@ import subprocess
 import pytest
 from harness import aviary, tls
 from harness.client import Client
+from harness.managed import is_open, refused, succeeded
 from harness.ports import free_port
 from harness.waiting import eventually
 from kazoo.client import KazooClient
-
-from .managed import is_open, refused, succeeded
 
 EC = "ecparam -name secp384r1 -genkey -out ca.key"
 

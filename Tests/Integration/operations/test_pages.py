@@ -5,9 +5,9 @@ import subprocess
 
 import pytest
 from harness import aviary, documents
+from harness.managed import succeeded
 
 from .machines import steps
-from .managed import succeeded
 
 
 @pytest.fixture(autouse=True)

@@ -13,12 +13,11 @@ from harness import aviary, documents, tls
 from harness.access import bearer
 from harness.client import Client, znode
 from harness.faults import gradual
+from harness.networked import ManagedEnsemble
 from harness.ports import free_port
 from harness.processes import Process
+from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
-
-from .networked import ManagedEnsemble
-from .recommended import RecommendedEnsemble
 
 pytestmark = pytest.mark.long
 

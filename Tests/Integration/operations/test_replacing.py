@@ -10,9 +10,8 @@ import pytest
 from harness import CANNOT, aviary, earlier
 from harness.client import znode
 from harness.faults.disks import SmallDisk, why_no_mounts
+from harness.managed import NO_DISK_ALARM, Node
 from harness.waiting import eventually
-
-from .managed import NO_DISK_ALARM, Node
 
 
 @pytest.fixture

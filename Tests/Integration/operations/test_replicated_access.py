@@ -6,9 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import aviary
 from harness.access import admin_token, bearer, token_of, write_tokens
+from harness.managed import refused, succeeded
 from harness.waiting import eventually
-
-from .managed import refused, succeeded
 
 
 def access(member, *arguments):

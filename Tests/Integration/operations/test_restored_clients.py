@@ -1,7 +1,7 @@
 """Running programs find a restored ensemble."""
 
 from harness.client import znode
-from proxy.running import RunningProxy
+from harness.proxy import RunningProxy
 
 
 def test_the_proxy_follows_the_only_survivor(three, tmp_path):

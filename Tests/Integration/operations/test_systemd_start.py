@@ -5,10 +5,9 @@ import socket
 
 import pytest
 from compatibility.issuer import make_lasting_authority
+from harness.declared import Container
 from harness.ports import free_port
 from ordinary.test_addresses import use_hosts
-
-from .declared import Container
 
 
 @pytest.fixture

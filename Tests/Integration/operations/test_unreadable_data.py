@@ -8,8 +8,7 @@ from pathlib import Path
 
 import pytest
 from harness import CANNOT, aviary
-
-from .managed import Node, refused
+from harness.managed import Node, refused
 
 AS_NOBODY = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "--pdeathsig=KILL"]
 

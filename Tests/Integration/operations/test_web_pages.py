@@ -11,12 +11,11 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from harness import aviary, documents, tls
+from harness.managed import NO_DISK_ALARM, succeeded
+from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
 from playwright.sync_api import expect
 from tools.test_dashboard import examine, press, sign_in
-
-from .managed import NO_DISK_ALARM, succeeded
-from .recommended import RecommendedEnsemble
 
 GUIDE = "docs/guides/web-pages.md"
 NAMES = "subjectAltName=DNS:*.web.example.org"

@@ -8,11 +8,11 @@ import pytest
 from harness import aviary
 from harness.access import bearer
 from harness.client import Client, znode
+from harness.managed import refused, succeeded
+from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
 
 from .administrator import commands_in
-from .managed import refused, succeeded
-from .recommended import RecommendedEnsemble
 
 HOUR = 3_600_000
 DAY = 24 * HOUR

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from harness import CANNOT
 from harness.client import Client
+from harness.single import node as node
 from harness.waiting import eventually
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 from harness import tls
+from harness.single import node as node
 
 
 @pytest.fixture

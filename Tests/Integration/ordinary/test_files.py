@@ -3,6 +3,8 @@
 import hashlib
 
 import pytest
+from harness.single import node as node
+from harness.single import running as running
 
 FORMS = [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")]
 LINE = "server.1=127.0.0.1:{seat.quorum}:{seat.election}"

@@ -6,6 +6,7 @@ import shutil
 import pytest
 from harness import CANNOT, aviary
 from harness.ensemble import Seat
+from harness.single import node as node
 from harness.waiting import eventually
 from harness.zookeeper import JavaServer
 

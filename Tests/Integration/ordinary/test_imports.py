@@ -7,6 +7,7 @@ import os
 
 import pytest
 from harness.client import tree, znode
+from harness.single import running as running
 
 ZK_SHELL = {"/shop/pool": {"content": "MjA=", "acls": []}}
 LONG_VALUE = base64.b64encode(os.urandom(9000)).decode()

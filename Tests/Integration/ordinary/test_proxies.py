@@ -11,6 +11,8 @@ from harness.client import raw_exchange
 from harness.nginx import Proxy, nginx
 from harness.ports import free_port
 from harness.processes import Process
+from harness.single import node as node
+from harness.single import running as running
 from harness.waiting import eventually
 
 PAGE = "docs/reference/proxies.md"

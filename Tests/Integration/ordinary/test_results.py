@@ -3,6 +3,8 @@
 import pytest
 from harness import aviary
 from harness.processes import Process
+from harness.single import node as node
+from harness.single import running as running
 from harness.waiting import eventually
 
 QUEUE = '{"path":"/"}\n{"path":"/job-0000000017"}\n{"path":"/job-0000000018"}\n'

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from harness.client import tree
+from harness.single import running as running
 
 
 def fill(node, top, values):

@@ -8,8 +8,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from harness.access import basic, bearer, only_for
 from harness.ensemble import Seat
-
-from .conftest import Single
+from harness.single import Single
+from harness.single import running as running
 
 TOKEN, SHORT, READER = "t" * 32, "s" * 31, "r" * 32
 

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 
 import pytest
 from harness import aviary
+from harness.single import running as running
 from harness.waiting import eventually
 
 

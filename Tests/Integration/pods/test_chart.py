@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 from harness.aviary import ROOT
+from harness.managed import refused
 from harness.waiting import eventually
-from operations.managed import refused
 
 from .control_plane import TOOLS
 

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 from harness.documents import blocks
-from operations.managed import refused
+from harness.managed import refused
 
 pytestmark = pytest.mark.kubernetes
 

@@ -10,7 +10,7 @@ import pytest
 import yaml
 from harness.aviary import ROOT
 from harness.documents import blocks
-from operations.managed import refused
+from harness.managed import refused
 
 from .cluster import Cluster
 from .control_plane import TOOLS

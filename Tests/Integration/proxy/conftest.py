@@ -2,8 +2,7 @@ import contextlib
 
 import pytest
 from harness.busy import BusyEnsemble
-
-from .running import RunningProxy
+from harness.proxy import RunningProxy
 
 
 @pytest.fixture(scope="module")

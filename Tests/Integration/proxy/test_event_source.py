@@ -4,8 +4,7 @@ import time
 
 import pytest
 from harness.client import znode
-
-from .running import RunningProxy
+from harness.proxy import RunningProxy
 
 LISTEN = """() => {
   window.values = []

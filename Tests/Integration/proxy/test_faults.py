@@ -7,10 +7,9 @@ import time
 
 import pytest
 from harness.client import children, znode
+from harness.proxy import RunningProxy
+from harness.recommended import start
 from harness.waiting import eventually
-from operations.recommended import start
-
-from .running import RunningProxy
 
 pytestmark = pytest.mark.long
 

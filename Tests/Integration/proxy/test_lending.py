@@ -12,12 +12,11 @@ from harness import CANNOT, aviary, tls
 from harness.access import bearer
 from harness.client import Client, znode
 from harness.ports import free_port
+from harness.proxy import RunningProxy
 from harness.relay import Relay
 from harness.waiting import eventually
 from playwright.sync_api import expect
 from tools.test_dashboard import DESKTOP, finish, press
-
-from .running import RunningProxy
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason=f"{CANNOT} act as another user")
 

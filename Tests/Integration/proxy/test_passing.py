@@ -10,9 +10,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from harness.client import children, document, tree, znode
+from harness.proxy import RunningProxy
 from harness.waiting import eventually
-
-from .running import RunningProxy
 
 
 def test_a_response_is_the_nodes(ensemble, proxy):

@@ -13,8 +13,8 @@ from harness.access import bearer
 from harness.client import znode
 from harness.ensemble import Ensemble
 from harness.nginx import nginx
+from harness.proxy import RunningProxy
 from harness.waiting import eventually
-from proxy.running import RunningProxy
 
 NOBODY, DAEMON = 65_534, 1
 

@@ -20,7 +20,7 @@ from harness.machine import booted
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
-from operations.handover import Logs
+from harness.handover import Logs
 
 DOCKERFILE = (ROOT / "docker/Dockerfile").read_text()
 MANIFESTS = {

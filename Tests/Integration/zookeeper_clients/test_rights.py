@@ -5,12 +5,12 @@ import shutil
 
 import pytest
 from harness import aviary
+from harness.managed import Node, refused, succeeded
 from harness.ports import free_port
 from harness.waiting import eventually
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
 from kazoo.handlers.threading import KazooTimeoutError
-from operations.managed import Node, refused, succeeded
 
 RIGHTS = {"reader": "read:/billing", "writer": "write:/apps/billing", "all": "write"}
 
