@@ -14,7 +14,7 @@ from harness.libraries import compile_library
 from harness.processes import kill_all, take_faults
 from harness.seed import SEED
 
-pytest_plugins = ["harness.busy", "harness.slowest"]
+pytest_plugins = ["harness.recommended", "harness.busy", "harness.slowest"]
 
 _failed = pytest.StashKey[bool]()
 

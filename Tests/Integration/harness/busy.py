@@ -9,7 +9,8 @@ import contextlib
 import pytest
 
 from . import tls
-from .application import Application
+from .application import CONFIG, SETTINGS, Application
+from .client import document, znode
 from .managed import NO_DISK_ALARM, Node
 from .recommended import RecommendedEnsemble
 from .terminal import converse
@@ -91,3 +92,33 @@ def busy_ensemble(folder, prepare=lambda node: None):
 def busy(tmp_path):
     with busy_ensemble(tmp_path) as ensemble:
         yield ensemble
+
+
+@pytest.fixture(scope="module")
+def _ensemble_of_module(tmp_path_factory):
+    with busy_ensemble(tmp_path_factory.mktemp("busy")) as ensemble:
+        yield ensemble
+
+
+@pytest.fixture
+def shared(_ensemble_of_module):
+    """As `busy`, for tests that keep the members and expect no harm. /app/config is reset."""
+    with _ensemble_of_module.client() as http:
+        http.delete(znode(CONFIG, recursive=True)).expect(200, 204, 404)
+        http.put(document(CONFIG), SETTINGS).expect(200)
+    yield _ensemble_of_module
+    _ensemble_of_module.app.check()
+
+
+@pytest.fixture(params=["yes", "answer"])
+def agree(request):
+    """Runs a command with `--yes`, or answers its one question after 3 s. It must succeed."""
+
+    def run(ensemble, *arguments, **options):
+        if request.param == "yes":
+            return ensemble.converse(*arguments, "--yes", answers="", **options).succeeded()
+        conversation = ensemble.converse(*arguments, answers="y", **options).succeeded()
+        assert conversation.questions, f"it has not asked:\n{conversation.text}"
+        return conversation
+
+    return run

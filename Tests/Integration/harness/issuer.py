@@ -12,7 +12,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
 import jwt
+import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
+
+from . import tls
 
 SKEW = 60
 
@@ -113,3 +116,22 @@ class _Handler(BaseHTTPRequestHandler):
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(json.dumps(body).encode())
+
+
+@pytest.fixture
+def issuer(tmp_path):
+    with Issuer(tls.Authority(tmp_path / "issuer")) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield server
+        server.closing.set()
+        server.shutdown()
+
+
+@pytest.fixture
+def node(founded, issuer):
+    """A member that trusts the issuer, whose usual tokens own /app."""
+    node = founded[0]
+    node.run("access", "trust", "corp", *issuer.options, "--sign-in")
+    node.run("access", "add", "web", "owner:/app", "--issuer", "corp", "--claim", "groups=web")
+    node.run("set", "/app/color", "blue")
+    return node

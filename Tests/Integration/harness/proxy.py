@@ -1,8 +1,12 @@
 """`aviary proxy` as a process."""
 
+import contextlib
 import subprocess
 
+import pytest
+
 from . import aviary
+from .busy import BusyEnsemble
 from .client import Client
 from .ports import free_port
 from .processes import Process
@@ -40,3 +44,16 @@ class RunningProxy:
         """The member that the proxy uses now."""
         number = int(self.http.get("/v1/cluster").headers["Aviary-Node"])
         return next(node for node in ensemble.members if node.number == number)
+
+
+@pytest.fixture(scope="module")
+def ensemble(tmp_path_factory):
+    """Three members from `init` and `join`, and the login of alice."""
+    with contextlib.closing(BusyEnsemble(tmp_path_factory.mktemp("ensemble"))) as made:
+        yield made.found(lambda node: node.configure({"preAllocSize": 1024}))
+
+
+@pytest.fixture
+def proxy(ensemble, tmp_path):
+    with RunningProxy(tmp_path, ensemble.login_variables) as running:
+        yield running

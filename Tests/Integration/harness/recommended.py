@@ -2,10 +2,13 @@
 
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
 
 from . import aviary
 from .client import znode
-from .managed import NO_DISK_ALARM, code_in, succeeded
+from .managed import NO_DISK_ALARM, Node, code_in, succeeded
 from .waiting import eventually
 
 
@@ -119,3 +122,37 @@ class RecommendedEnsemble:
             node.process.pause()
             subprocess.run(["cp", "-a", node.data / "version-2", node.folder / "copy"], check=True)
             node.process.resume()
+
+
+@pytest.fixture
+def nodes(tmp_path):
+    made = [Node(tmp_path / name) for name in "abcd"]
+    yield made
+    for node in made:
+        if node.process.alive:
+            node.process.kill()
+        if node.folder.with_suffix(".log").exists():
+            print(node.process.tail(15))
+
+
+@pytest.fixture
+def founded(nodes):
+    nodes[0].run("init", *nodes[0].place, "--name", "prod", "--aliases", "lb.example.org")
+    nodes[0].start().run("set", "/kept", "one")
+    return nodes
+
+
+@pytest.fixture
+def three(founded):
+    a, b, c, _ = founded
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: node.run("join", a.invitation(), *node.place), (b, c)))
+    b.start()
+    c.start().wait_for_voters(1, 2, 3)
+    return founded
+
+
+@pytest.fixture
+def recommended(nodes, tmp_path):
+    """The ensemble for tests of commands: three managed members, and an administrator's login."""
+    return RecommendedEnsemble(nodes[:3], tmp_path / "alice").found()

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 from harness import aviary, tls
 from harness.documents import blocks
+from harness.issuer import issuer as issuer
+from harness.issuer import node as node
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
@@ -121,3 +123,13 @@ def test_the_recipe_with_a_real_provider(founded, page, tmp_path):
     finally:
         provider.terminate(60)
         print(provider.tail())
+
+
+@pytest.fixture
+def page(browser):
+    # The nodes check the issuer's certificate, and test_web_pages.py checks theirs.
+    context = browser.new_context(
+        ignore_https_errors=True, permissions=["clipboard-read", "clipboard-write"]
+    )
+    yield context.new_page()
+    context.close()

@@ -6,6 +6,8 @@ from types import SimpleNamespace
 import pytest
 from client_contract.test_contract import DRIVERS, command_line
 from harness import aviary
+from harness.issuer import issuer as issuer
+from harness.issuer import node as node
 from harness.waiting import eventually
 
 

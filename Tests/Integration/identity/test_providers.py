@@ -7,6 +7,8 @@ import uuid
 import pytest
 from harness import aviary, tls
 from harness.documents import blocks
+from harness.issuer import issuer as issuer
+from harness.issuer import node as node
 from harness.managed import refused
 from harness.waiting import eventually
 

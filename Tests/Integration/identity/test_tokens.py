@@ -5,6 +5,8 @@ from types import SimpleNamespace
 
 from harness import tls
 from harness.access import bearer
+from harness.issuer import issuer as issuer
+from harness.issuer import node as node
 from harness.managed import refused
 from harness.waiting import eventually
 
