@@ -3,10 +3,9 @@
 import json
 
 import pytest
+from harness.procedures import ORDER_PATHS, hold
 from playwright.sync_api import expect
 from tools.test_dashboard import DESKTOP, examine, sign_in
-
-from .test_recovery import ORDER_PATHS, hold
 
 pytestmark = pytest.mark.long
 

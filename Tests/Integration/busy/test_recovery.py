@@ -3,48 +3,31 @@
 `AVIARY_RESCUE_ZNODES=2000000` sets the size of the tree into which a held node is rescued.
 """
 
-import contextlib
 import json
 import os
 import re
 import shutil
 
 import pytest
-from harness.application import CONFIG, LEADER, QUEUE, SETTINGS, Harm
+from harness.application import CONFIG, LEADER, SETTINGS, Harm
 from harness.client import tree
 from harness.faults import disk
-from harness.managed import refused
-from harness.procedures import entries, read
+from harness.managed import commands_in, refused
+from harness.procedures import (
+    ORDER_PATHS,
+    ORDERS,
+    entries,
+    hold,
+    losing_writes,
+    read,
+    wait_for_status,
+)
 from harness.recommended import start
 from harness.waiting import eventually
-from operations.administrator import commands_in
 
 pytestmark = pytest.mark.long
 
 RESCUE_ZNODES = int(os.environ.get("AVIARY_RESCUE_ZNODES", 5_000))
-ORDERS = {str(number): "paid" for number in range(200)}
-ORDER_PATHS = [f"/orders/{name}" for name in ORDERS]
-
-
-@contextlib.contextmanager
-def losing_writes(ensemble, afterwards=()):
-    """The disaster itself harms the application. Only the harms `afterwards` may follow it."""
-    ensemble.app.expect(Harm.LOST_LOCK, Harm.LOST_JOB, Harm.REPEATED_JOB, Harm.REWOUND_COUNTER)
-    yield
-    # The queue uses the lost sequence numbers again. An operator arrives when that is over.
-    last = f"job-{ensemble.app.added_jobs:010}"
-    eventually(lambda: min(read(ensemble, QUEUE)) > last, "the queue moves on", 120, pause=0.2)
-    ensemble.app.check()
-    ensemble.app.expect(*afterwards)
-
-
-def wait_for_status(ensemble, text, status):
-    def look():
-        ended = ensemble.attempt("status")
-        assert ended.returncode == status and text in ended.stdout + ended.stderr, ended.stdout
-        return True
-
-    eventually(look, f"the status says {text!r}", timeout=90, pause=0.5)
 
 
 def fill_tree(ensemble, count):
@@ -54,17 +37,6 @@ def fill_tree(ensemble, count):
             names = ["", *range(first, min(count, first + 1_000))]
             lines = "".join(json.dumps({"path": f"/{name}", "text": "x"}) + "\n" for name in names)
             http.put(tree(f"/data/{first}", parents=True), lines).expect(200)
-
-
-def hold(ensemble):
-    """Returns a held node, which alone has the orders."""
-    node = ensemble.members[2]
-    # Its last jobs may be done already, and the way back cannot know that.
-    with losing_writes(ensemble, afterwards=[Harm.REPEATED_JOB]):
-        ensemble.diverge(node, ORDER_PATHS)
-    wait_for_status(ensemble, f"Node {node.number} is held", status=1)
-    eventually(lambda: node.get("/v1/recovery/report").expect(200), "the report is ready", 300)
-    return node
 
 
 def place_of_lost_writes(node):

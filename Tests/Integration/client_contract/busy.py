@@ -1,57 +1,9 @@
-"""A client that writes without a pause, and a proxy in front of it that a test controls."""
+"""A proxy in front of a busy client, which a test controls."""
 
 import contextlib
-import subprocess
-import sys
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 from threading import Thread
-
-from harness import aviary
-from harness.client import children
-
-HERE = Path(__file__).parent
-DRIVERS = {
-    "python": [sys.executable, HERE / "driver.py"],
-    "javascript": ["node", HERE / "driver.mjs"],
-    "swift": [aviary.ROOT / ".build/debug/ContractDriver"],
-}
-
-
-class BusyClient(contextlib.AbstractContextManager):
-    """Creates a znode below `path` for each of the values 0, 1, …, until `finish`."""
-
-    def __init__(self, client, urls, path, folder, timeout=None, variables=None):
-        self.path = path
-        self._stop = folder / f"{client}.stop"
-        self._output = folder / f"{client}.output"
-        own = {"PYTHONPATH": str(aviary.ROOT / "clients/python"), "TEST_STOP": str(self._stop)}
-        own |= {"AVIARY_ENDPOINTS": urls, **(variables or {})}
-        command = [*DRIVERS[client], "create-many", path, *([str(timeout)] if timeout else [])]
-        with self._output.open("w") as output:
-            self._process = subprocess.Popen(command, env=aviary.environment() | own, stdout=output)
-
-    def __exit__(self, *_):
-        self._process.kill()
-        self._process.wait()
-
-    def finish(self):
-        """What the client was told of each write."""
-        self._stop.touch()
-        assert self._process.wait(60) == 0
-        *told, last = self._output.read_text().split()
-        assert last == "ok"
-        return told
-
-    def stored(self, http):
-        """The values in the order of their znodes."""
-        found, query = [], {"consistency": "linearizable"}
-        while query:
-            page = http.get(children(self.path, include="data", **query)).expect(200).json
-            found += [int(child["text"]) for child in page["children"]]
-            query = page["next"] and {"cursor": page["next"]}
-        return found
 
 
 @dataclass

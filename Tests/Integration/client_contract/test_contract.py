@@ -26,10 +26,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import aviary
 from harness.client import children, znode
+from harness.drivers import CONTRACT, DRIVERS, command_line
 from harness.libraries import compile_library
 from harness.waiting import eventually
 
-from .busy import DRIVERS, HERE
 from .script import HAND_OVERS, SHORT_RETENTION, TOKEN_CHANGES, Address
 from .table import TABLE
 
@@ -37,46 +37,10 @@ STATUSES = {"ok": 0, "unavailable": 69, "applied": 74, "unknown": 74, "lock-lost
 STATUSES |= {"unauthenticated": 77, "certificate": 77, "too-many-keys": 69}
 
 
-def command_line(row, path):
-    options = ["--timeout", f"{row.timeout}s"] if row.timeout else []
-    program = aviary.binary()
-    name, *rest = {
-        "get": ["get", path],
-        "create": ["create", f"{path}/job", "x", "--sequential"],
-        "live": ["exec", path, "--", "true"],
-        "lock": ["lock", path, "--", "true"],
-        "lock-within-1s": ["lock", path, "--wait", "1s", "--", "true"],
-        "lock-at-once": ["lock", path, "--wait", "0s", "--", "true"],
-        "outlast": ["lock", path, "--session-timeout", "12s", "--", "sleep", "12"],
-        "follow": ["watch", path],
-        "register": [
-            "register",
-            f"{path}/server",
-            "x",
-            "--",
-            program,
-            "exec",
-            f"{path}/server",
-            "--",
-            "true",
-        ],
-        "hold": [
-            "lock",
-            path,
-            "--",
-            "sh",
-            "-c",
-            f'"$0" set {path}-held x; exec sleep 600',
-            program,
-        ],
-    }[row.call]
-    return [program, name, *options, *rest]
-
-
 @pytest.fixture(scope="module")
 def stage(make_shared_ensemble, tmp_path_factory):
     folder = tmp_path_factory.mktemp("contract")
-    compile_library(HERE / "sleep.c", folder / "sleep.so")
+    compile_library(CONTRACT / "sleep.c", folder / "sleep.so")
     aviary.run("certificates", folder, "--nodes", "stranger").check_returncode()
     stranger = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     stranger.load_cert_chain(folder / "stranger.pem")

@@ -9,13 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import aviary
 from harness.client import children, znode
+from harness.drivers import DRIVERS
 from harness.managed import succeeded
 from harness.processes import Process
 from harness.proxy import RunningProxy
 from harness.recommended import start
 from harness.waiting import eventually
-
-from .busy import DRIVERS
 
 PYTHON_PATH = {"PYTHONPATH": str(aviary.ROOT / "clients/python")}
 

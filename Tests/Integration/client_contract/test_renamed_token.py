@@ -2,9 +2,10 @@
 
 import pytest
 from harness.access import bearer, token_of, write_tokens
+from harness.drivers import DRIVERS, BusyClient
 from harness.waiting import eventually
 
-from .busy import DRIVERS, BusyClient, Proxy
+from .busy import Proxy
 
 
 @pytest.fixture(scope="module")

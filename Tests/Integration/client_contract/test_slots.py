@@ -11,9 +11,10 @@ from urllib.parse import quote
 import pytest
 from harness import aviary
 from harness.client import children, znode
+from harness.drivers import DRIVERS, BusyClient
 from harness.waiting import eventually
 
-from .busy import DRIVERS, BusyClient, Proxy, Request
+from .busy import Proxy, Request
 
 
 def started(ensemble):

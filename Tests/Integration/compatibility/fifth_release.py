@@ -5,10 +5,11 @@ import time
 
 from harness import aviary, tls
 from harness.client import Client
+from harness.lasting_authority import make_lasting_authority
 from harness.managed import succeeded
 from harness.waiting import eventually
 
-from .issuer import URL, make_lasting_authority
+from .issuer import URL
 
 _BANNER = "/v1/znodes/flags/banner"
 _MESSAGE = "Grüße: 50% off"

@@ -18,16 +18,6 @@ _PORT = 9752
 URL = f"https://127.0.0.1:{_PORT}"
 
 
-def make_lasting_authority(folder):
-    """Writes `ca.pem` and `ca.key`, which can also serve HTTPS on loopback."""
-    folder.mkdir(parents=True)
-    tls.tool(
-        *("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", 36_500),
-        *("-subj", "/CN=Test", "-addext", "subjectAltName=IP:127.0.0.1"),
-        *("-out", folder / "ca.pem", "-keyout", folder / "ca.key"),
-    )
-
-
 def _encoded(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 

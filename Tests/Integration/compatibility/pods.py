@@ -4,9 +4,9 @@ import contextlib
 
 from harness import earlier
 from harness.declared import Container, lose_data, wait_until_whole
+from harness.lasting_authority import make_lasting_authority
 from harness.waiting import eventually
 
-from .issuer import make_lasting_authority
 from .managed import fixed_ports
 
 _HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]

@@ -10,9 +10,10 @@ from http.client import HTTPConnection
 
 from harness import aviary
 from harness.access import admin_token, bearer
+from harness.lasting_authority import make_lasting_authority
 from harness.waiting import eventually
 
-from .issuer import URL, Issuer, make_lasting_authority
+from .issuer import URL, Issuer
 from .offers import shape
 
 _HEADERS = re.compile(r"Aviary-.*|ETag|Location|Request-Id|Preference-Applied")

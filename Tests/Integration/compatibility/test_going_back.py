@@ -5,9 +5,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from client_contract.busy import BusyClient
 from harness import aviary, earlier
 from harness.client import znode
+from harness.drivers import BusyClient
 from harness.load import Load
 from harness.waiting import eventually
 

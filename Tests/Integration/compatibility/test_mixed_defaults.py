@@ -4,10 +4,10 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from configuration.test_going_back import add_job, lines
 from harness import aviary
 from harness.client import acl, document, tree, znode
 from harness.earlier import runs
+from harness.trees import add_job, lines
 
 pytestmark = pytest.mark.old_binary
 

@@ -4,9 +4,9 @@ import os
 import subprocess
 
 import pytest
-from client_contract.busy import DRIVERS
 from harness import aviary
 from harness.client import znode
+from harness.drivers import DRIVERS
 from harness.earlier import runs
 from harness.proxy import RunningProxy
 

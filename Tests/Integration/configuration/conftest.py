@@ -4,28 +4,16 @@ import subprocess
 
 import pytest
 from harness import aviary
-from harness.access import bearer, token_of, write_tokens
+from harness.access import token_of
 from harness.processes import Process
 
-RIGHTS = {
-    "root": "admin",
-    "olga": "owner /teams",
-    "will": "none write:/teams read:/shared",
-    "rita": "read",
-}
+from .support import as_user, settings_in
+
 _numbers = itertools.count()
-
-
-def as_user(member, name, **headers):
-    return member.client(headers=bearer(token_of(name)) | headers)
 
 
 def endpoints(ensemble):
     return ",".join(f"127.0.0.1:{member.seat.http}" for member in ensemble)
-
-
-def settings_in(folder):
-    return {"http.tokens": write_tokens(folder / "tokens", **RIGHTS), "http.anonymous": "write"}
 
 
 @pytest.fixture(scope="module")

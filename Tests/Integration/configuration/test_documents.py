@@ -12,17 +12,13 @@ from harness.events import Held
 from harness.seed import SEED
 from harness.waiting import eventually
 
-from .conftest import as_user
+from .support import as_user, hide, random_document
 
 
 def changes(answer):
     return [
         (each["op"], each["path"].split("/", 3)[-1]) for each in answer.expect(200).json["results"]
     ]
-
-
-def hide(root, path):
-    root.put(acl(path), only_for("ann", "secret")).expect(200)
 
 
 VALUES = [
@@ -167,15 +163,6 @@ def test_limits(http, top):
     http.get(document(top)).problem(413, "document-too-large")
 
 
-def _random(rng, depth=0):
-    def member():
-        kind = rng.randrange(6 if depth < 2 else 3)
-        return [None, "", str(rng.randrange(3))][kind] if kind < 3 else _random(rng, depth + 1)
-
-    own = {".": rng.choice(["own", None])} if rng.random() < 0.2 else {}
-    return own | {name: member() for name in rng.sample("abc", rng.randrange(3))}
-
-
 def _merged(target, patch):
     """RFC 7396."""
     if not isinstance(patch, dict):
@@ -195,7 +182,7 @@ def test_concurrent_writers_agree_with_the_model(ensemble, http, top):
         rng, steps = random.Random(f"{SEED} {number}"), []
         with as_user(ensemble[number % 3 + 1], "will") as client:
             for _ in range(50):
-                method, body = rng.choice(["PUT", "PATCH", "PATCH", "PATCH"]), _random(rng)
+                method, body = rng.choice(["PUT", "PATCH", "PATCH", "PATCH"]), random_document(rng)
                 headers = {"If-Match": "*"} if method == "PUT" else {}
                 target = document(top, values="exact")
                 done = client.request(method, target, json.dumps(body), headers).expect(200, 409)

@@ -8,7 +8,7 @@ from harness.client import znode
 from harness.faults import disks
 from harness.waiting import eventually
 
-from .conftest import as_user, settings_in
+from .support import as_user, settings_in
 
 
 def job(lock, *command):

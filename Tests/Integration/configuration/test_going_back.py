@@ -1,24 +1,13 @@
 """Imports, rollbacks and undos mix nothing, and rewind nothing by accident."""
 
-import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.client import acl, document, tree, znode
+from harness.trees import add_job, lines
 
-from .conftest import as_user
-from .test_owners import undo
-
-
-def lines(**values):
-    found = [{"path": "/"}] + [{"path": f"/{key}", "text": text} for key, text in values.items()]
-    return "".join(json.dumps(line) + "\n" for line in found)
-
-
-def add_job(http, queue):
-    answer = http.post(znode(queue, name="j-", sequential=True, parents=True)).expect(201)
-    return answer.json["path"]
+from .support import as_user, undo
 
 
 @pytest.mark.parametrize("prune", ["false", "true"])

@@ -9,12 +9,7 @@ from harness.access import audit_line, bearer, only_for, replace_file
 from harness.client import acl, document, tree, znode
 from harness.waiting import eventually
 
-from .conftest import as_user, settings_in
-from .test_documents import hide
-
-
-def undo(http, write, **more):
-    return http.post("/v1/undo", {"zxid": write.headers["Aviary-Zxid"]} | more)
+from .support import as_user, hide, settings_in, undo
 
 
 def history(http, path, member="author"):

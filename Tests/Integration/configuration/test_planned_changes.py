@@ -11,9 +11,7 @@ from harness.access import audit_line
 from harness.client import acl, document, tree, znode
 from harness.seed import SEED
 
-from .conftest import as_user
-from .test_documents import _random, hide
-from .test_owners import undo
+from .support import as_user, hide, random_document, undo
 
 PERMISSIONS = ["read", "write", "create", "delete", "admin"]
 
@@ -24,7 +22,7 @@ def verdict(answer):
 
 def _write_some(send, path, rng):
     """A folder's own value can be in the way of a note."""
-    while (answer := send(document(path, values="exact"), _random(rng))).status == 409:
+    while (answer := send(document(path, values="exact"), random_document(rng))).status == 409:
         answer.problem(409, "has-own-value")
     return answer.expect(200)
 
@@ -47,8 +45,8 @@ def test_a_dry_run_and_its_write_agree_on_each_node(ensemble, root, top):
         rollback = {"path": path, "to": moment, "restoreAcl": True, "atomic": rng.random() < 0.5}
         method, target, body = rng.choice(
             [
-                ("PUT", document(path, values="exact") + "&", json.dumps(_random(rng))),
-                ("PATCH", document(path, values="exact") + "&", json.dumps(_random(rng))),
+                ("PUT", document(path, values="exact") + "&", json.dumps(random_document(rng))),
+                ("PATCH", document(path, values="exact") + "&", json.dumps(random_document(rng))),
                 ("PUT", tree(path, prune=True, onConflict="replace") + "&", lines),
                 ("POST", "/v1/rollbacks", rollback),
                 ("POST", "/v1/undo", {"zxid": last.zxid}),

@@ -10,7 +10,7 @@ import pytest
 from harness.client import document, znode
 from harness.waiting import eventually
 
-from .conftest import settings_in
+from .support import settings_in
 
 IDLE = "echo up >>seen; while :; do sleep 0.05; done"
 HANGING = "echo $$ >>pids; exec sleep 600"

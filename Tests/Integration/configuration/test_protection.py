@@ -6,7 +6,7 @@ import pytest
 from harness.access import token_of
 from harness.client import acl, children, document, tree, znode
 
-from .conftest import as_user, settings_in
+from .support import as_user, settings_in
 
 ALL = ["read", "write", "create", "delete", "admin"]
 OWN = [{"scheme": "auth", "id": "", "perms": ALL}]

@@ -13,7 +13,7 @@ from harness.aviary import ROOT
 from harness.ports import free_port
 from harness.waiting import eventually
 
-from .conftest import settings_in
+from .support import settings_in
 
 PROGRAM = "echo $N >>starts; test $N = crash && exit 3; echo $N >state; exec sleep 600"
 CHECK = [

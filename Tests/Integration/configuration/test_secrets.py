@@ -8,7 +8,7 @@ from harness.access import bearer, only_for, token_of, write_tokens
 from harness.client import acl, tree, znode
 from harness.waiting import eventually
 
-from .conftest import as_user, settings_in
+from .support import as_user, settings_in
 
 EVENTS = "/v1/events?path=/pw&since=oldest&include=value,previous"
 

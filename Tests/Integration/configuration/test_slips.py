@@ -9,7 +9,7 @@ import pytest
 from harness.client import children, document, znode
 from harness.waiting import eventually
 
-from .conftest import as_user
+from .support import as_user
 
 
 def test_no_write_takes_a_trailing_slash(cli, http, top):

@@ -4,12 +4,7 @@ import json
 
 import pytest
 
-
-def save(cli, **files):
-    names = [name.replace("_", ".") for name in files]
-    for name, text in zip(names, files.values(), strict=True):
-        (cli.folder / name).write_bytes(text.encode("latin-1"))
-    return names
+from .support import save
 
 
 def test_sources_merge_in_one_exact_transaction(cli, top):

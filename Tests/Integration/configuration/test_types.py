@@ -5,7 +5,7 @@ import json
 import pytest
 from harness.client import document, znode
 
-from .test_sources import save
+from .support import save
 
 CONTENT = {"beta": False, "db": {"password": "abc", "pin": "12", "pool": 5}}
 

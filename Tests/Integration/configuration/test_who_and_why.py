@@ -5,7 +5,7 @@ import json
 import pytest
 from harness.client import znode
 
-from .conftest import as_user, settings_in
+from .support import as_user, settings_in
 
 ANN = ("--user", "ann:password")
 PRIVATE = (*ANN, "--acl", "auth::cdrwa")

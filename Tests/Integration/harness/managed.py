@@ -127,3 +127,14 @@ class Node:
 
     def wait_for_log(self, text):
         eventually(lambda: text in self.process.output(), text)
+
+
+def commands_in(message):
+    return re.findall(r"`((?:sudo|aviary|rm) [^`]+)`", message)
+
+
+def backups(node):
+    """Their zxids, the oldest first."""
+    return sorted(
+        int(file.name.split(".")[1], 16) for file in node.folder.glob("backups/snapshot.*.sha256")
+    )

@@ -2,18 +2,14 @@
 
 import os
 import pty
-import re
 import shlex
 import subprocess
 
 from harness import aviary, documents
+from harness.managed import commands_in
 from harness.waiting import eventually
 
 RUNBOOK = "docs/operations/recovery.md"
-
-
-def commands_in(message):
-    return re.findall(r"`((?:sudo|aviary|rm) [^`]+)`", message)
 
 
 class Administrator:

@@ -17,12 +17,12 @@ from harness.client import znode
 from harness.processes import Process
 from harness.recommended import RecommendedEnsemble, start
 from harness.waiting import eventually
+from harness.web_names import add_certificate, web_name
+from harness.web_names import public as public
 from playwright.sync_api import expect
 
 from .copies import EXAMPLES, Bash, Copy, Go, Link, Pair
-from .test_web_pages import add_certificate, web_name
 from .test_web_pages import page as page
-from .test_web_pages import public as public
 
 GUIDE = "docs/guides/any-language.md"
 SESSION_SECONDS = 20

@@ -5,7 +5,7 @@ import os
 import pytest
 from harness import CANNOT
 from harness.faults import disks
-from harness.managed import NO_DISK_ALARM
+from harness.managed import NO_DISK_ALARM, backups
 from harness.waiting import eventually
 
 MIB = 1 << 20
@@ -34,13 +34,6 @@ def btrfs(nodes):
 
 def snapshots(node):
     return list(node.data.glob("version-2/snapshot.*"))
-
-
-def backups(node):
-    """Their zxids, the oldest first."""
-    return sorted(
-        int(file.name.split(".")[1], 16) for file in node.folder.glob("backups/snapshot.*.sha256")
-    )
 
 
 def write_and_wait_for_backup(node, path, value):

@@ -12,12 +12,11 @@ from harness.client import Client, znode
 from harness.faults import disks
 from harness.handover import Logs, successor_in
 from harness.managed import refused, succeeded
+from harness.port_ranges import ports_in_a_row
 from harness.processes import Process
 from harness.waiting import eventually
-from tools.test_first_minutes import three_ports
 
-from .machines import run, wait_for_status
-from .test_jobs import INIT, join
+from .machines import INIT, join, run, wait_for_status
 
 
 def wait_until_all_follow(leader):
@@ -100,9 +99,9 @@ def test_a_move_away_from_a_preferred_leader_has_a_note(three):
 
 
 def test_the_leader_of_a_local_ensemble(tmp_path):
-    port = three_ports()
+    port = ports_in_a_row(3)
     command = [aviary.binary(), "local", "--http-port", port]
-    command += ["--quorum-port", three_ports(), "--election-port", three_ports()]
+    command += ["--quorum-port", ports_in_a_row(3), "--election-port", ports_in_a_row(3)]
     local = Process("local", command, tmp_path / "log", env=aviary.environment(), cwd=tmp_path)
     local.start()
     try:

@@ -10,24 +10,14 @@ import pytest
 from harness.managed import code_in, forged, shorten_certificate
 from harness.waiting import eventually
 
-from .machines import copy, run, steps, wait_for_status
+from .machines import INIT, INVITE, JOIN, LOGIN, REPLACE, copy, join, run, steps, wait_for_status
 
-INIT, INVITE, JOIN, LOGIN = steps("operations/install", "Three machines")
-(REPLACE,) = steps("operations/members", "Adding or replacing a member")
 (FROM_SURVIVOR,) = steps("operations/recovery", "From a surviving disk")
 (FROM_BACKUP,) = steps("operations/recovery", "From a backup")
 STOP = "systemctl stop aviary"
 EMPTY = f"{STOP}; find /var/lib/aviary -mindepth 1 -delete"
 NODES = ",".join(f"{name}.example.org" for name in ("a", "b", "c", "d", "renamed"))
 WRITER = f"-e {NODES} --cacert /tmp/writer.pem --token @/tmp/writer.token"
-
-
-def join(machine, name, member, replaced=None):
-    line = JOIN if replaced is None else REPLACE.replace("replace 2", f"replace {replaced}")
-    code = code_in(run(member, INVITE))
-    line = re.sub(r"\b[bd]\.example", f"{name}.example", line).replace("INVITATION", code)
-    assert "Joined" in run(machine, line)
-    return code
 
 
 class Writer:

@@ -4,12 +4,9 @@ import shlex
 import shutil
 
 import pytest
-from harness.managed import refused
+from harness.managed import backups, commands_in, refused
 from harness.recommended import RecommendedEnsemble, start
 from harness.waiting import eventually
-
-from .administrator import commands_in
-from .test_backup_room import backups
 
 
 def follow_notice(node, lost_path):

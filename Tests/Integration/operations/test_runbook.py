@@ -7,10 +7,10 @@ import pytest
 from harness import tls
 from harness.client import Client
 from harness.faults import disk
-from harness.managed import code_in
+from harness.managed import code_in, commands_in
 from harness.waiting import eventually
 
-from .administrator import Administrator, commands_in
+from .administrator import Administrator
 
 FEW_ORDERS = [f"/few/{number}" for number in range(20)]
 MANY_ORDERS = [f"/many/{number}" for number in range(120)]

@@ -4,10 +4,10 @@ import shutil
 import socket
 
 import pytest
-from compatibility.issuer import make_lasting_authority
 from harness.declared import Container
+from harness.hosts import use_hosts
+from harness.lasting_authority import make_lasting_authority
 from harness.ports import free_port
-from ordinary.test_addresses import use_hosts
 
 
 @pytest.fixture

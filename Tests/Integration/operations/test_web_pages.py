@@ -14,24 +14,12 @@ from harness import aviary, documents, tls
 from harness.managed import NO_DISK_ALARM, succeeded
 from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
+from harness.web_names import NAMES, add_certificate, web_name
+from harness.web_names import public as public
 from playwright.sync_api import expect
 from tools.test_dashboard import examine, press, sign_in
 
 GUIDE = "docs/guides/web-pages.md"
-NAMES = "subjectAltName=DNS:*.web.example.org"
-
-
-@pytest.fixture
-def public(tmp_path):
-    authority = tls.Authority(tmp_path / "public")
-    authority.issue("web", NAMES)
-    return authority
-
-
-def add_certificate(node, public, name):
-    with (node.folder / "aviary.cfg").open("a") as file:
-        file.write(f"http.web.hosts={name}\nhttp.web.certificate={public.folder}/web.crt\n")
-        file.write(f"http.web.key={public.folder}/web.key\n")
 
 
 @pytest.fixture
@@ -91,10 +79,6 @@ def test_a_page_follows_a_flag_and_a_person_signs_in(three, public, page, site, 
     examine(page, "clients")
     with pytest.raises(Exception, match="ERR_CERT_AUTHORITY_INVALID"):
         page.goto(f"https://127.0.0.1:{other.port}/")
-
-
-def web_name(node):
-    return f"{node.folder.name}.web.example.org"
 
 
 def open_recovery(page, node, token):

@@ -8,11 +8,9 @@ import pytest
 from harness import aviary
 from harness.access import bearer
 from harness.client import Client, znode
-from harness.managed import refused, succeeded
+from harness.managed import commands_in, refused, succeeded
 from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
-
-from .administrator import commands_in
 
 HOUR = 3_600_000
 DAY = 24 * HOUR

@@ -1,22 +1,13 @@
 """IPv6, and names that resolve late."""
 
 import socket
-import subprocess
 
 import pytest
 from harness import CANNOT
 from harness.client import Client
+from harness.hosts import use_hosts
 from harness.single import node as node
 from harness.waiting import eventually
-
-
-def use_hosts(member, hosts):
-    """The member looks up names only in this file."""
-    if subprocess.run(["unshare", "-rm", "true"], check=False).returncode != 0:
-        pytest.skip(f"{CANNOT} make a mount namespace")
-    hosts.with_suffix(".conf").write_text("hosts: files\n")
-    script = 'mount --bind $0 /etc/hosts && mount --bind $0.conf /etc/nsswitch.conf && exec "$@"'
-    member.process.command[:0] = ["unshare", "-rm", "sh", "-c", script, str(hosts)]
 
 
 def test_wildcards_serve_both_families(make_ensemble, tmp_path):

@@ -9,10 +9,10 @@ import pytest
 from harness import aviary
 from harness.client import Client, znode
 from harness.nginx import nginx
+from harness.port_ranges import ports_in_a_row
 from harness.processes import Process
 from harness.waiting import eventually
 from playwright.sync_api import expect
-from recovery.test_recovery_page import _four_in_a_row
 
 from .test_dashboard import examine, finish, press, type_value
 from .test_dashboard import visit as visit
@@ -23,7 +23,7 @@ pytestmark = pytest.mark.long
 @pytest.fixture
 def local(tmp_path):
     """The first node of `aviary local --nodes 3`."""
-    port, quorum, election = (_four_in_a_row() for _ in range(3))
+    port, quorum, election = (ports_in_a_row(4) for _ in range(3))
     command = [aviary.binary(), "local", "--nodes", "3", "--http-port", str(port)]
     command += ["--quorum-port", str(quorum), "--election-port", str(election)]
     process = Process("local", command, tmp_path / "log", aviary.environment(), tmp_path).start()

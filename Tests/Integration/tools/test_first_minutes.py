@@ -1,11 +1,9 @@
 """docs/guides/start.md on `aviary local`, with the pid and the command that it prints."""
 
 import re
-import socket
-from contextlib import suppress
 
 from harness import aviary, documents
-from harness.ports import free_port
+from harness.port_ranges import ports_in_a_row
 from harness.processes import Process
 from harness.waiting import eventually
 
@@ -20,20 +18,12 @@ $ until curl -sfo /dev/null http://127.0.0.1:718$leader/readyz; do sleep 0.1; do
 """
 
 
-def three_ports():
-    for first in iter(free_port, None):
-        with suppress(OSError):
-            for port in first + 1, first + 2:
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-
-
 def test_the_first_ten_minutes(tmp_path):
     folder = tmp_path / "Ann's clone"
     folder.mkdir()
-    port = three_ports()
+    port = ports_in_a_row(3)
     command = [aviary.binary(), "local", "--http-port", port]
-    command += ["--quorum-port", three_ports(), "--election-port", three_ports()]
+    command += ["--quorum-port", ports_in_a_row(3), "--election-port", ports_in_a_row(3)]
     shown = documents.blocks("docs/guides/start.md", language="console")
     last_of = {block.heading: block for block in shown}
     for heading, step in ("Kill the leader", KILL), ("Bring it back", RESTART):
