@@ -7,8 +7,7 @@ from harness.access import admin_token, bearer, token_of, write_tokens
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press, sign_in
-from .test_dashboard import visit as visit
+from .dashboard import examine, finish, press, sign_in
 
 BOB = bearer(token_of("bob"))
 

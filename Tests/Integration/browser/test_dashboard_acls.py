@@ -6,12 +6,11 @@ from harness.access import only_for, token_of
 from harness.client import acl, znode
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press, sign_in
-from .test_dashboard import visit as visit
-from .test_dashboard_jobs import BOB
-from .test_dashboard_jobs import enter as enter
-from .test_dashboard_jobs import node as node
-from .test_dashboard_jobs import top as top
+from .dashboard import examine, finish, press, sign_in
+from .team import BOB
+from .team import enter as enter
+from .team import node as node
+from .team import top as top
 
 PASSWORD = "sésame: €"
 

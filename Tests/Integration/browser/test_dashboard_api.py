@@ -10,8 +10,7 @@ from harness.access import token_of
 from harness.openapi import DOCUMENT, OPERATIONS, REFUSALS, Stage, on_loopback
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, sign_in
-from .test_dashboard import visit as visit
+from .dashboard import examine, sign_in
 
 # Presses "Copy as curl" of each operation. Returns its name, its command and its dialog's text.
 COPY_ALL = """async () => {

@@ -5,13 +5,11 @@ from urllib.parse import quote
 from harness.client import acl, znode
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press
-from .test_dashboard import visit as visit
-from .test_dashboard_folders import open_session, patch
-from .test_dashboard_jobs import BOB, MARKUP, document
-from .test_dashboard_jobs import enter as enter
-from .test_dashboard_jobs import node as node
-from .test_dashboard_jobs import top as top
+from .dashboard import examine, finish, press
+from .team import BOB, MARKUP, document, open_session, patch
+from .team import enter as enter
+from .team import node as node
+from .team import top as top
 
 
 def test_invisible_characters_are_shown(node, top, enter):

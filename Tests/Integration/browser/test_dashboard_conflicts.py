@@ -7,12 +7,11 @@ import pytest
 from harness.client import znode
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press, type_value
-from .test_dashboard import visit as visit
-from .test_dashboard_jobs import BOB, MARKUP, ODD, document
-from .test_dashboard_jobs import enter as enter
-from .test_dashboard_jobs import node as node
-from .test_dashboard_jobs import top as top
+from .dashboard import examine, finish, press, type_value
+from .team import BOB, MARKUP, ODD, document
+from .team import enter as enter
+from .team import node as node
+from .team import top as top
 
 
 def put(node, path, value):

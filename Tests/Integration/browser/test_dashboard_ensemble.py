@@ -1,4 +1,4 @@
-"""The Ensemble page in Chromium, with edited answers. busy/test_status.py has real faults."""
+"""The Ensemble page in Chromium, with edited answers. test_status.py has real faults."""
 
 import re
 import time
@@ -6,7 +6,7 @@ import time
 import pytest
 from playwright.sync_api import expect
 
-from .test_dashboard import DESKTOP, examine, press
+from .dashboard import DESKTOP, examine, press
 
 NOW = 1_800_000_000_000
 

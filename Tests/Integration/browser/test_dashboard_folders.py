@@ -5,26 +5,13 @@ from urllib.parse import quote
 
 from harness.access import only_for
 from harness.client import acl, znode
-from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press
-from .test_dashboard import visit as visit
-from .test_dashboard_jobs import BOB, MARKUP, ODD, document
-from .test_dashboard_jobs import enter as enter
-from .test_dashboard_jobs import node as node
-from .test_dashboard_jobs import top as top
-
-
-def patch(node, path, content):
-    return node.http.patch("/v1/documents" + quote(path), content, **BOB).expect(200)
-
-
-def open_session(node):
-    return eventually(
-        lambda: node.http.post("/v1/sessions", {"timeout": "10m"}, **BOB).expect(201).json,
-        "a session",
-    )
+from .dashboard import examine, finish, press
+from .team import BOB, MARKUP, ODD, document, open_session, patch
+from .team import enter as enter
+from .team import node as node
+from .team import top as top
 
 
 def test_values_are_live_and_edited_in_place(node, top, enter):

@@ -14,7 +14,8 @@ from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 from playwright.sync_api import expect
-from tools.test_dashboard import examine, type_value
+
+from .dashboard import examine, type_value
 
 
 def button(page, name):

@@ -14,8 +14,7 @@ from harness.processes import Process
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press, type_value
-from .test_dashboard import visit as visit
+from .dashboard import examine, finish, press, type_value
 
 pytestmark = pytest.mark.long
 

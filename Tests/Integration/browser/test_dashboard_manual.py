@@ -9,8 +9,7 @@ from harness.access import write_tokens
 from harness.aviary import ROOT
 from playwright.sync_api import expect
 
-from .test_dashboard import PHONE, SCREENSHOTS, examine
-from .test_dashboard import visit as visit
+from .dashboard import PHONE, SCREENSHOTS, examine
 
 DASHBOARD = ROOT / "Sources/CDashboard"
 

@@ -4,8 +4,7 @@ import pytest
 from harness.client import znode
 from playwright.sync_api import expect
 
-from .test_dashboard import examine, finish, press, put, sign_in, type_value
-from .test_dashboard import visit as visit
+from .dashboard import examine, finish, press, put, sign_in, type_value
 
 ALL = ["read", "write", "create", "delete", "admin"]
 

@@ -8,7 +8,8 @@ from harness.application import CACHE, CONFIG, COUNTER, HEARTBEAT, QUEUE, RESULT
 from harness.busy import busy_ensemble
 from harness.client import document, znode
 from playwright.sync_api import expect
-from tools.test_dashboard import DESKTOP, examine, finish, press, sign_in, type_value
+
+from .dashboard import DESKTOP, examine, finish, press, sign_in, type_value
 
 pytestmark = pytest.mark.long
 

@@ -5,7 +5,8 @@ import json
 import pytest
 from harness.procedures import ORDER_PATHS, hold
 from playwright.sync_api import expect
-from tools.test_dashboard import DESKTOP, examine, sign_in
+
+from .dashboard import DESKTOP, examine, sign_in
 
 pytestmark = pytest.mark.long
 

@@ -12,7 +12,8 @@ import pytest
 from harness.client import znode
 from harness.waiting import eventually
 from playwright.sync_api import expect
-from tools.test_dashboard import DESKTOP, background, examine, sign_in
+
+from .dashboard import DESKTOP, background, examine, sign_in
 
 pytestmark = pytest.mark.long
 

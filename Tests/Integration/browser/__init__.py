@@ -1,0 +1,1 @@
+"""Tests in Chromium: the dashboard, and web pages that use an ensemble."""
