@@ -57,3 +57,7 @@ def ensemble(tmp_path_factory):
 def proxy(ensemble, tmp_path):
     with RunningProxy(tmp_path, ensemble.login_variables) as running:
         yield running
+
+
+def name_at(http, **headers):
+    return http.get("/v1/whoami", **headers).expect(200).json["name"]

@@ -1,10 +1,15 @@
-"""One node with a literal configuration: `node` is not started, and `running` is shared."""
+"""Single nodes with a literal configuration. Tests import the fixtures that they need."""
+
+import hashlib
 
 import pytest
 
 from . import aviary
+from .access import bearer
 from .aviary import AviaryMember
 from .ensemble import Seat
+
+TOKEN, SHORT, READER = "t" * 32, "s" * 31, "r" * 32
 
 
 class Single(AviaryMember):
@@ -51,3 +56,16 @@ def running(tmp_path_factory):
     single = Single(Seat.take(1), tmp_path_factory.mktemp("running"), [], {})
     yield single.save("").serve()
     single.kill()
+
+
+@pytest.fixture(scope="module")
+def closed(tmp_path_factory):
+    """A node that refuses anonymous clients."""
+    node = Single(Seat.take(1), tmp_path_factory.mktemp("closed"), [], {})
+    clients = {"tool write": TOKEN, "short write": SHORT, "reader read": READER}
+    lines = [f"{who} {hashlib.sha256(key.encode()).hexdigest()}\n" for who, key in clients.items()]
+    (node.folder / "tokens").write_text("".join(lines))
+    node.save("http.tokens={folder}/tokens").serve()
+    node.http.put("/v1/znodes/secret", "sesame", **bearer(TOKEN)).expect(201)
+    yield node
+    node.kill()

@@ -1,30 +1,12 @@
 """Tools that only take a URL: `?raw`, `?_=`, and a token as the password."""
 
-import hashlib
 import json
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from harness.access import basic, bearer, only_for
-from harness.ensemble import Seat
-from harness.single import Single
+from harness.single import READER, SHORT, TOKEN
+from harness.single import closed as closed
 from harness.single import running as running
-
-TOKEN, SHORT, READER = "t" * 32, "s" * 31, "r" * 32
-
-
-@pytest.fixture(scope="module")
-def closed(tmp_path_factory):
-    """A node that refuses anonymous clients."""
-    node = Single(Seat.take(1), tmp_path_factory.mktemp("closed"), [], {})
-    clients = {"tool write": TOKEN, "short write": SHORT, "reader read": READER}
-    lines = [f"{who} {hashlib.sha256(key.encode()).hexdigest()}\n" for who, key in clients.items()]
-    (node.folder / "tokens").write_text("".join(lines))
-    node.save("http.tokens={folder}/tokens").serve()
-    node.http.put("/v1/znodes/secret", "sesame", **bearer(TOKEN)).expect(201)
-    yield node
-    node.kill()
 
 
 @pytest.mark.parametrize(
@@ -102,50 +84,3 @@ def test_each_sign_of_a_browser_refuses_the_password(closed, header):
     sign = {header: signs[header]}
     closed.http.get("/v1/znodes/secret", **sign, **basic("a", TOKEN)).problem(403, "forbidden")
     closed.http.get("/v1/znodes/secret", **sign, **bearer(TOKEN)).expect(200)
-
-
-@pytest.fixture
-def proxy(closed):
-    """Asks for a login, so that a browser remembers it. Lists the node's answers to that login."""
-    answers = []
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            status, body = 200, b"<html></html>"
-            if self.path.startswith("/v1/"):
-                status = 401
-                if self.headers["Authorization"] == basic("a", TOKEN)["Authorization"]:
-                    with closed.client() as client:
-                        answer = client.request(self.command, self.path, None, dict(self.headers))
-                    status, body = answer.status, answer.body
-                    answers.append((self.command, status))
-            self.send_response(status)
-            self.send_header("WWW-Authenticate", 'Basic realm="proxy"')
-            self.end_headers()
-            self.wfile.write(body)
-
-        def do_POST(self):
-            self.do_GET()
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        yield server.server_port, answers
-        server.shutdown()
-
-
-def test_chromium_gets_nothing_with_a_remembered_login(closed, proxy, browser):
-    port, answers = proxy
-    address = f"127.0.0.1:{port}/v1/znodes/secret"
-    with browser.new_context() as context:
-        page = context.new_page()
-        for login in (f"a:{TOKEN}@", ""):
-            page.goto(f"http://{login}{address}?raw=text")
-            assert "A browser must send" in page.content()
-        for method in ("GET", "POST"):
-            page.goto(f"http://remote.test:{port}/")
-            page.set_content(f'<form method="{method}" action="http://{address}"><button>Go')
-            with page.expect_navigation():
-                page.click("button")
-            assert "sesame" not in page.content()
-    assert answers == [("GET", 403)] * 3 + [("POST", 403)]
-    assert not closed.http.get("/v1/children/secret", **bearer(TOKEN)).json["children"]

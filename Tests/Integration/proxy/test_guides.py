@@ -7,8 +7,6 @@ import re
 import pytest
 from harness import aviary, documents
 from harness.client import znode
-from harness.nginx import nginx
-from playwright.sync_api import expect
 
 
 def through(proxy, page):
@@ -42,22 +40,3 @@ def test_a_page_gives_its_results(ensemble, proxy, tmp_path, monkeypatch, page):
 
 def test_the_guide_of_the_proxy(proxy, tmp_path):
     documents.run(None, through(proxy, "docs/guides/proxy.md"), tmp_path)
-
-
-def test_the_wall_board(ensemble, proxy, browser, tmp_path):
-    def block(language):
-        return documents.blocks("docs/guides/proxy.md", language=language)[0].text
-
-    (tmp_path / "index.html").write_text(block("html"))
-    token = ensemble.run("access", "add", "board", "read:/status")
-    inside = "\n".join(block("nginx").splitlines()[2:-1]).replace("/srv/board", str(tmp_path))
-    inside = inside.replace("http://127.0.0.1:7180", proxy.url).replace("TOKEN", token)
-    proxy.http.put(znode("/status/build", parents=True), "red").expect(201)
-    with nginx(tmp_path / "nginx", inside) as board, browser.new_page() as page:
-        page.goto(f"http://localhost:{board.seat.http}/")
-        expect(page.locator("pre")).to_contain_text("red")
-        proxy.http.put(znode("/status/build"), "green").expect(200)
-        expect(page.locator("pre")).to_contain_text("green")
-        with board.client() as http:
-            http.put(znode("/status/build"), "blue", Host="localhost").expect(403)
-            http.get(znode("/status"), Host="remote.test").expect(421)

@@ -1,28 +1,18 @@
 """Who gets the login. The table of the rule is in Tests/ProxyTests."""
 
-import functools
-import http.server
 import json
 import os
 import socket
-import threading
 
 import pytest
 from harness import CANNOT, aviary, tls
 from harness.access import bearer
 from harness.client import Client, znode
 from harness.ports import free_port
-from harness.proxy import RunningProxy
-from harness.relay import Relay
+from harness.proxy import RunningProxy, name_at
 from harness.waiting import eventually
-from playwright.sync_api import expect
-from tools.test_dashboard import DESKTOP, finish, press
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason=f"{CANNOT} act as another user")
-
-
-def name_at(http, **headers):
-    return http.get("/v1/whoami", **headers).expect(200).json["name"]
 
 
 def test_its_own_user_gets_the_login(ensemble, proxy):
@@ -144,19 +134,6 @@ def test_a_members_own_token_is_never_lent(ensemble, tmp_path):
         assert name_at(proxy.http, **{"Authorization": f"Bearer {ensemble.token}"}) == "alice"
 
 
-def test_a_revoked_login_is_named(ensemble, tmp_path, browser):
-    token = ensemble.run("access", "add", "carol", "read")
-    with RunningProxy(tmp_path, ensemble.login_variables, "--token", token) as proxy:
-        eventually(lambda: name_at(proxy.http) == "carol", "the token works")
-        ensemble.run("access", "revoke", "carol")
-        refused = eventually(lambda: proxy.http.get(znode("/")).expect(401), "it is revoked")
-        assert refused.json["detail"].startswith("The proxy's login is refused.")
-        proxy.http.get("/readyz").expect(200)
-        with browser.new_page() as page:
-            page.goto(proxy.url)
-            expect(page.get_by_role("dialog")).to_contain_text("start the proxy again")
-
-
 def test_nobody_else_can_serve_its_port_as_localhost(proxy):
     with pytest.raises(OSError, match="in use"):
         socket.create_server(("::1", proxy.port), family=socket.AF_INET6)
@@ -181,48 +158,3 @@ def test_plain_http_at_a_node_is_told_the_way(ensemble):
     plain = f"http://127.0.0.1:{node.port}"
     ended = ensemble.attempt("set", "/a", "b", "-e", f"{plain},{plain}", "--timeout", "0s")
     assert ended.returncode == 69 and "this port has TLS" in ended.stderr
-
-
-@pytest.fixture
-def foreign_port(tmp_path):
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path)
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        yield server.server_port
-        server.shutdown()
-
-
-@pytest.mark.parametrize("host", ["remote.test", "127.0.0.1"])
-def test_a_foreign_page_gets_nothing(proxy, browser, foreign_port, host):
-    proxy.http.put(znode("/secret"), "sesame").expect(200, 201)
-    statuses = []
-    with browser.new_page() as page:
-        page.goto(f"http://{host}:{foreign_port}/")
-        page.on("response", lambda response: statuses.append(response.status))
-        page.evaluate(
-            """async url => {
-              await fetch(url + '/secret', { method: 'POST', body: 'x', mode: 'no-cors' })
-              await fetch(url + '/secret', { mode: 'no-cors' }).catch(() => {})
-              await fetch(url + '/secret', { method: 'DELETE' }).catch(() => {})
-            }""",
-            proxy.url + "/v1/znodes",
-        )
-        assert statuses and set(statuses) <= {401, 403}
-        with page.expect_response(proxy.url + "/v1/znodes/secret") as followed:
-            page.evaluate("url => { location = url }", proxy.url + "/v1/znodes/secret")
-        assert followed.value.status == 401
-    assert proxy.http.get(znode("/secret")).json["stat"]["numChildren"] == 0
-
-
-def test_the_dashboard_shows_whose_login_it_uses(proxy, browser):
-    proxy.http.put(znode("/color"), "blue").expect(200, 201)
-    with Relay(proxy.port) as tunnel, browser.new_page(viewport=DESKTOP) as page:
-        page.goto(f"http://localhost:{tunnel.port}/#/tree/color")
-        expect(page.get_by_role("button", name="alice, through the proxy")).to_be_visible()
-        expect(page.locator("pre.value")).to_have_text("blue")
-        proxy.http.put(znode("/color"), "green").expect(200)
-        expect(page.locator("pre.value")).to_have_text("green")
-        press(page, "Delete")
-        finish(page, "Delete")
-        eventually(lambda: proxy.http.get(znode("/color")).expect(404), "the page has deleted it")
-        expect(page.locator(".proxy")).to_have_count(0)
