@@ -5,7 +5,7 @@ from harness.access import bearer, token_of, write_tokens
 from harness.drivers import DRIVERS, BusyClient
 from harness.waiting import eventually
 
-from .busy import Proxy
+from .controlled_proxy import Proxy
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ from harness.client import children, znode
 from harness.drivers import DRIVERS, BusyClient
 from harness.waiting import eventually
 
-from .busy import Proxy, Request
+from .controlled_proxy import Proxy, Request
 
 
 def started(ensemble):

@@ -1,1 +1,1 @@
-"""Files, values and networks as people really have them."""
+"""Configuration in znodes: documents, their history, and the commands that give it to programs."""

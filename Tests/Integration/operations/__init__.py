@@ -1,0 +1,1 @@
+"""An operator's work: setting up, members, backups, restores and monitoring."""

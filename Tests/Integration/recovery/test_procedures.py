@@ -1,5 +1,6 @@
-"""The procedures of docs/operations/recovery.md. test_history.py has "A wrong change".
+"""The procedures of docs/operations/recovery.md.
 
+features/test_history_procedures.py has "A wrong change".
 `AVIARY_RESCUE_ZNODES=2000000` sets the size of the tree into which a held node is rescued.
 """
 

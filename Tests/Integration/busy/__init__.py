@@ -1,1 +1,0 @@
-"""The procedures of the manual, while an application keeps writing."""

@@ -1,1 +1,0 @@
-"""JWTs of trusted issuers."""

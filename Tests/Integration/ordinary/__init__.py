@@ -1,1 +1,0 @@
-"""Files, values and networks as people really have them."""
