@@ -3,6 +3,7 @@
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from harness import aviary
 from harness.waiting import eventually
 
 
@@ -30,3 +31,15 @@ def test_commands_name_the_missing_leader(three, tmp_path):
         assert ("--local" in ended.stderr) == (words in local), ended
     for words in local:
         a.run(*words, "--local")
+
+
+def test_a_client_without_a_leader_is_told_so(make_ensemble):
+    ensemble = make_ensemble()
+    ensemble[2].kill()
+    ensemble[3].kill()
+    eventually(lambda: ensemble[1].role() == "looking", "the leader is gone")
+    options = ("-e", f"127.0.0.1:{ensemble[1].seat.http}", "--timeout", "500ms")
+    write, read = aviary.run("set", "/a", "x", *options), aviary.run("get", "/a", *options)
+    for ended in (write, read):
+        assert ended.returncode == 69 and "no leader, nothing was changed" in ended.stderr
+    assert "--local" in read.stderr

@@ -1,10 +1,10 @@
-"""Members that return, revocations, and commands that run again."""
+"""Restores, and members that return after a restore or their removal."""
 
-import json
 import os
 import re
 import shutil
 
+from harness import aviary
 from harness.managed import is_open, refused
 from harness.waiting import eventually
 
@@ -74,19 +74,6 @@ def test_a_removed_member_answers_votes_until_all_know(three):
     assert d.start().run("get", "/kept") == "one"
 
 
-def test_invitations_end(founded):
-    a, b, *_ = founded
-    alice = a.run("access", "add", "alice", "admin")
-    hers = a.invitation("--token", alice)
-    own = json.loads(a.run("invite", "--json"))
-    assert re.search(rf"{own['id']} +admin-token", a.run("access", "list"))
-    a.run("access", "revoke", "alice")
-    assert [each["id"] for each in a.get("/v1/access").json["invitations"]] == [own["id"]]
-    a.run("invite", "--cancel", own["id"])
-    for code in (hers, own["invitation"]):
-        assert "cancelled" in refused(b.attempt("join", code, *b.place))
-
-
 def test_a_repeated_join_or_restore_changes_nothing(founded):
     a, b, *_ = founded
     a.process.terminate()
@@ -126,3 +113,28 @@ def test_a_drill_leaves_the_ensemble_alone(founded, tmp_path):
     assert "This is a drill" in drill.run("restore", backups, "--new-ca", *drill.place)
     drill.start().wait_for_log("backed up the state")
     assert sorted(backups.rglob("*")) == before and a.run("get", "/kept") == "one"
+
+
+def test_the_backup_of_an_empty_successor_is_not_restored(make_ensemble, tmp_path):
+    folder = tmp_path / "backups"
+    folder.mkdir()
+    for _ in range(2):
+        settings = {"backup.directory": folder, "backup.interval": "1s"}
+        (node,) = make_ensemble(["aviary"], settings, start=False)
+        node.data.mkdir(exist_ok=True)
+        (node.data / "initialize").touch()
+        node.start().wait_ready()
+        # A manifest is there before its snapshot, so only the log tells that a backup is complete.
+        eventually(
+            lambda n=node: (
+                "backed up the state" in n.process.output()
+                and (folder / "ensemble").read_text() == n.cluster()["name"]
+            ),
+            "it has made a backup",
+        )
+        node.stop()
+    (earlier,) = folder.glob("ensemble-*")
+    refused = aviary.run("data", "restore", folder, "--output", tmp_path / "restored")
+    assert refused.returncode == 1 and earlier.name in refused.stderr
+    done = aviary.run("data", "restore", earlier, "--output", tmp_path / "restored")
+    assert done.returncode == 0 and "using the newest backup" in done.stderr

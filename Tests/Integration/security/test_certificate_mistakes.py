@@ -1,8 +1,7 @@
-"""Slips with certificates and backups."""
+"""`aviary certificates` in the wrong folder, or with the wrong name."""
 
 from harness import aviary
 from harness.tls import Authority
-from harness.waiting import eventually
 
 
 def test_a_client_in_the_wrong_folder(tmp_path):
@@ -28,28 +27,3 @@ def test_a_renewal_of_the_wrong_kind_changes_nothing(tmp_path):
     ended = aviary.run("certificates", authority.folder, "--clients", "admin,node1", "--renew")
     assert ended.returncode == 1 and "--nodes" in ended.stderr
     assert before == {file: file.read_bytes() for file in authority.folder.iterdir()}
-
-
-def test_the_backup_of_an_empty_successor_is_not_restored(make_ensemble, tmp_path):
-    folder = tmp_path / "backups"
-    folder.mkdir()
-    for _ in range(2):
-        settings = {"backup.directory": folder, "backup.interval": "1s"}
-        (node,) = make_ensemble(["aviary"], settings, start=False)
-        node.data.mkdir(exist_ok=True)
-        (node.data / "initialize").touch()
-        node.start().wait_ready()
-        # A manifest is there before its snapshot, so only the log tells that a backup is complete.
-        eventually(
-            lambda n=node: (
-                "backed up the state" in n.process.output()
-                and (folder / "ensemble").read_text() == n.cluster()["name"]
-            ),
-            "it has made a backup",
-        )
-        node.stop()
-    (earlier,) = folder.glob("ensemble-*")
-    refused = aviary.run("data", "restore", folder, "--output", tmp_path / "restored")
-    assert refused.returncode == 1 and earlier.name in refused.stderr
-    done = aviary.run("data", "restore", earlier, "--output", tmp_path / "restored")
-    assert done.returncode == 0 and "using the newest backup" in done.stderr
