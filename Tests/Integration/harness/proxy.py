@@ -1,4 +1,4 @@
-"""`aviary proxy` as a process."""
+"""`aviary proxy` as a process, and an ensemble behind it."""
 
 import contextlib
 import subprocess

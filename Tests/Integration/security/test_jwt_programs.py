@@ -4,9 +4,8 @@ import subprocess
 from types import SimpleNamespace
 
 import pytest
-from client_contract.test_contract import DRIVERS
 from harness import aviary
-from harness.drivers import command_line
+from harness.drivers import DRIVERS, command_line
 from harness.issuer import issuer as issuer
 from harness.issuer import node as node
 from harness.waiting import eventually

@@ -16,11 +16,11 @@ from harness import aviary
 from harness.aviary import ROOT
 from harness.client import Client, znode
 from harness.documents import blocks
+from harness.handover import Logs
 from harness.machine import booted
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
-from harness.handover import Logs
 
 DOCKERFILE = (ROOT / "docker/Dockerfile").read_text()
 MANIFESTS = {
