@@ -1,6 +1,6 @@
 /// A model of an ensemble's writes and idempotency keys.
 ///
-/// - Source: docs/internals/semantics.md, "Idempotency keys" and "Slots".
+/// - Source: docs/internals/zookeeper/semantics.md, "Idempotency keys" and "Slots".
 struct KeyRecords {
     /// The parts of the header `Idempotency-Key`.
     struct Key {

@@ -25,7 +25,7 @@ package let juteMaxRecordBytes: Int = 32 << 20
 /// The largest request, proposal or log record that every member can read, in bytes. A larger
 /// `jute.maxbuffer` adds its *extra bytes* to this.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Encodings".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Encodings".
 package let juteMaximumLength = 2_097_150
 
 /// Reads the basic types of jute, the format of ZooKeeper's records, from a byte array. Integers

@@ -69,7 +69,7 @@ package struct ZnodePath: Hashable, Sendable {
 
     /// Whether ZooKeeper's server accepts this path for a new or changed znode.
     ///
-    /// - Source: docs/internals/semantics.md, "Paths".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Paths".
     package var isValid: Bool { bytes.first == UInt8(ascii: "/") && firstInvalidName == nil }
 
     /// The first name that ZooKeeper refuses, in a path that begins with a slash.

@@ -3,7 +3,7 @@
 /// Zxids are compared as signed 64-bit numbers, as in ZooKeeper. So `.untrusted` is below every
 /// real zxid. Comparing is only meaningful for two zxids of the same history.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Zxids".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Zxids".
 @usableFromInline
 package struct Zxid: Hashable, Sendable, RawRepresentable {
     @usableFromInline package var rawValue: Int64
@@ -26,7 +26,7 @@ package struct Zxid: Hashable, Sendable, RawRepresentable {
     package static let untrusted = Zxid(rawValue: -1)
 
     /// The zxid with which a learner asks a ZooKeeper leader for its whole state
-    /// (docs/internals/quorum-protocol.md, "Discovery").
+    /// (docs/internals/zookeeper/quorum-protocol.md, "Discovery").
     package static let belowUntrusted = Zxid(rawValue: -2)
 
     /// The epoch of `.untrusted` is -1, as in ZooKeeper.

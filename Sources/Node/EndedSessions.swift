@@ -26,7 +26,7 @@ final class EndedSessions: Sendable {
         guard result.header.type == .closeSession, result.error == .ok else { return }
         let session = result.header.session
         // When the leader closes an expired session, the transaction has the cxid 0
-        // (docs/internals/quorum-protocol.md, "Requests").
+        // (docs/internals/zookeeper/quorum-protocol.md, "Requests").
         let end = result.header.cxid == 0 ? SessionEnd.expired : .closed
         ends.withLock { ends in
             if ends.recent.count == EndedSessions.limit { ends = ([:], ends.recent) }

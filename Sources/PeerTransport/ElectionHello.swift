@@ -4,7 +4,7 @@ package import NIOCore
 /// The first bytes on an election connection. The dialing server sends its id and the address where
 /// it accepts election connections.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "The hello".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "The hello".
 package struct ElectionHello: Equatable, Sendable {
     package enum Refusal: Error, Equatable, Sendable {
         case unknownVersion(Int64)

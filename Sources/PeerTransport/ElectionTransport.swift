@@ -20,7 +20,7 @@ internal import TLS
 /// too. No method of this class calls a callback directly. After `stop` there are no more
 /// callbacks.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Election connections".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Election connections".
 package final class ElectionTransport {
     package struct Configuration: Sendable {
         package var myID: PeerID

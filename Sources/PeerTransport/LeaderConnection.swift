@@ -12,7 +12,7 @@ package import NIOCore
 /// too. No method of this class calls a callback directly. After `close` there are no more
 /// callbacks.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Packets".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Packets".
 package final class LeaderConnection {
     package var onConnected: () -> Void = {}
     /// Called for each packet. A SNAP packet comes before the chunks of its snapshot.

@@ -15,7 +15,7 @@ package typealias ConnectionID = Int
 /// too. No method of this class calls a callback directly. There are no callbacks for a connection
 /// that this side has closed.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Packets".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Packets".
 package final class QuorumListener {
     package var onConnected: (ConnectionID) -> Void = { _ in }
     package var onPacket: (ConnectionID, QuorumPacket) -> Void = { _, _ in }

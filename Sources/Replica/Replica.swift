@@ -109,8 +109,8 @@ package final class Replica {
     ///   - random: The source of random numbers, real or seeded.
     ///   - clock: The time in milliseconds, for the ids of new sessions.
     ///   - exactAfter: The state may come from a fuzzy snapshot with some effects of transactions
-    ///     up to this zxid. So only later digests can be compared (docs/internals/files.md, "Fuzzy
-    ///     snapshots").
+    ///     up to this zxid. So only later digests can be compared
+    ///     (docs/internals/zookeeper/files.md, "Fuzzy snapshots").
     ///   - sinceSnapshot: How much of the log was applied after the snapshot.
     @export(interface)
     package init(

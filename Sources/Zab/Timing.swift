@@ -3,7 +3,7 @@ package typealias Milliseconds = Int64
 
 /// The time limits and intervals of the protocol. Most names and defaults are ZooKeeper's.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Time limits".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Time limits".
 package struct Timing: Equatable, Sendable {
     /// The length of one tick. `initLimit` and `syncLimit` are numbers of ticks.
     package var tickTime: Milliseconds = 2000

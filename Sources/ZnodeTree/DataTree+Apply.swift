@@ -11,7 +11,7 @@ extension DataTree {
     ///   - afterStep: Called after each operation of a multi, and after each ephemeral of a session
     ///     that ends. Such transactions can take long as a whole.
     /// - Returns: The result of each operation, and the changes.
-    /// - Source: docs/internals/files.md, "Fuzzy snapshots".
+    /// - Source: docs/internals/zookeeper/files.md, "Fuzzy snapshots".
     @export(interface)
     package mutating func apply(_ record: TxnRecord, afterStep: () -> Void = {}) -> TxnResult {
         var result = TxnResult(header: record.header, author: record.author)

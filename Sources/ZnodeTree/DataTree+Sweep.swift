@@ -7,7 +7,7 @@ extension DataTree {
     ///   - now: The wall clock, in milliseconds since 1970.
     ///   - limit: The search stops when the sum of the paths' `sweepCost` reaches this number.
     /// - Returns: The paths of the znodes to delete.
-    /// - Source: docs/internals/semantics.md, "Containers and TTLs".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Containers and TTLs".
     package func sweepCandidates(now: Int64, limit: Int = .max) -> [ZnodePath] {
         var paths: [ZnodePath] = []
         var cost = 0

@@ -7,7 +7,8 @@ package import Jute
 /// the trees changes a page, only this page is copied. So the node can write a snapshot from a copy
 /// while it applies transactions to the original.
 ///
-/// - Source: docs/internals/semantics.md; docs/internals/files.md, "Digest of a tree".
+/// - Source: docs/internals/zookeeper/semantics.md;
+///   docs/internals/zookeeper/files.md, "Digest of a tree".
 package struct DataTree: Sendable {
     package struct Options: Equatable, Sendable {
         /// Whether znodes can have a TTL (ZooKeeper's `extendedTypesEnabled`).
@@ -62,7 +63,7 @@ package struct DataTree: Sendable {
     ///   - text: The configuration as ZooKeeper prints it.
     ///   - mzxid: The version of the configuration.
     ///   - mtime: The wall clock, in milliseconds since 1970.
-    /// - Source: docs/internals/semantics.md, "Built-in znodes".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Built-in znodes".
     @export(interface)
     package mutating func setConfig(text: [UInt8], mzxid: Zxid = .zero, mtime: Int64) {
         if store.find(Self.configPath[...]) == nil { insertConfig() }

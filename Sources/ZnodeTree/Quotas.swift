@@ -3,7 +3,7 @@ package import Jute
 /// The paths of quotas. A subtree has a quota if there is a znode `zookeeper_limits` for it below
 /// `/zookeeper/quota`.
 ///
-/// - Source: docs/internals/semantics.md, "Quotas".
+/// - Source: docs/internals/zookeeper/semantics.md, "Quotas".
 package enum Quotas {
     static let prefix = SystemPath.quota.bytes
     static let limitsName = Array("zookeeper_limits".utf8)

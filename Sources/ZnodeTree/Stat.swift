@@ -2,7 +2,7 @@ package import Jute
 
 /// The stat of a znode, in the form for clients.
 ///
-/// - Source: docs/internals/semantics.md, "Stat".
+/// - Source: docs/internals/zookeeper/semantics.md, "Stat".
 package struct Stat: Hashable, Sendable {
     package var czxid: Zxid
     package var mzxid: Zxid

@@ -12,7 +12,7 @@ import ZnodeTree
 @testable import Access
 @testable import Gateway
 
-/// The invariants of docs/internals/semantics.md, "Slots", as far as a node keeps them.
+/// The invariants of docs/internals/zookeeper/semantics.md, "Slots", as far as a node keeps them.
 @Suite struct SlotTests {
     private static let nonce = "0123456789abcdef"
     private static let other = "fedcba9876543210"

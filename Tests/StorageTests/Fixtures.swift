@@ -71,7 +71,7 @@ struct Recovered: ~Copyable {
 
 /// A consumer of snapshot bodies that understands as much as is needed to find their end.
 ///
-/// - Source: docs/internals/files.md, "Snapshots".
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots".
 struct FakeBody {
     private(set) var bytes: [UInt8] = []
 

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Zab
 
-/// Fast leader election: docs/internals/quorum-protocol.md, "Votes" and "Elections".
+/// Fast leader election: docs/internals/zookeeper/quorum-protocol.md, "Votes" and "Elections".
 @Suite struct ElectionTests {
     // MARK: The order of votes
 

@@ -4,7 +4,7 @@ import Testing
 @testable import Zab
 
 /// A learner from the dial to the broadcast. The rules have the numbers of
-/// docs/internals/quorum-protocol.md, "Rules for a learner".
+/// docs/internals/zookeeper/quorum-protocol.md, "Rules for a learner".
 @Suite struct LearnerTests {
     // MARK: Discovery (ZOOKEEPER-1282, -1291)
 

@@ -3,7 +3,8 @@ import Testing
 
 @testable import Zab
 
-/// The cases have the numbers of docs/internals/quorum-protocol.md, "DIFF, TRUNC or SNAP".
+/// The cases have the numbers of docs/internals/zookeeper/quorum-protocol.md,
+/// "DIFF, TRUNC or SNAP".
 @Suite struct SyncPlanTests {
     /// What a server of the original says.
     private static let original = AckEpoch(currentEpoch: 1, ends: nil, needsSnapshot: false)

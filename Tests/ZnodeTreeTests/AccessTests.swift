@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/semantics.md, "Access control".
+/// docs/internals/zookeeper/semantics.md, "Access control".
 @Suite struct AccessTests {
     static let bob = Identity(scheme: "digest", id: "bob:fyVmFCwVbTJYrznoSu1koqYEYF0=")
     static let policy = AccessPolicy.self

@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/semantics.md, "Ephemerals" and "Sessions".
+/// docs/internals/zookeeper/semantics.md, "Ephemerals" and "Sessions".
 @Suite struct SessionTests {
     static let other = SessionID(rawValue: 0x200)
 

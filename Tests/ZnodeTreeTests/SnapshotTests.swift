@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/files.md, "Snapshots" and "Fuzzy snapshots".
+/// docs/internals/zookeeper/files.md, "Snapshots" and "Fuzzy snapshots".
 @Suite struct SnapshotTests {
     /// A tree with some of everything.
     static func busyTree(seed: UInt64, steps: Int = 600) -> Leader {

@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/semantics.md, "Stat", "Modes" and "Sequence numbers".
+/// docs/internals/zookeeper/semantics.md, "Stat", "Modes" and "Sequence numbers".
 @Suite struct StatRuleTests {
     @Test func `create sets every field of the znode and counts in its parent`() throws {
         var leader = Leader()

@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/semantics.md, "Containers and TTLs".
+/// docs/internals/zookeeper/semantics.md, "Containers and TTLs".
 @Suite struct SweepTests {
     @Test func `a container goes once it has had children and has none`() {
         var leader = Leader()
@@ -74,7 +74,7 @@ import ZnodeTree
     }
 }
 
-/// docs/internals/semantics.md, "Quotas".
+/// docs/internals/zookeeper/semantics.md, "Quotas".
 @Suite struct QuotaTests {
     static func leader(limits: String) -> Leader {
         var leader = Leader()

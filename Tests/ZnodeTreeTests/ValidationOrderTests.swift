@@ -2,7 +2,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-/// docs/internals/semantics.md, "Paths" and "Order of checks".
+/// docs/internals/zookeeper/semantics.md, "Paths" and "Order of checks".
 @Suite struct ValidationOrderTests {
     static let stranger = [Leader.address]
     static let locked = [ACL(.all, Identity(scheme: "digest", id: "bob:hash"))]
@@ -110,7 +110,8 @@ import ZnodeTree
     }
 }
 
-/// docs/internals/semantics.md, "Transactions"; docs/internals/files.md, "Transaction bodies".
+/// docs/internals/zookeeper/semantics.md, "Transactions";
+/// docs/internals/zookeeper/files.md, "Transaction bodies".
 @Suite struct MultiTests {
     @Test func `the operations of a multi see each other`() {
         var leader = Leader()

@@ -2,7 +2,7 @@ import Synchronization
 
 /// Lets a busy client use its idempotency keys again. It has the slots that no write is using.
 ///
-/// - Source: docs/internals/semantics.md, "Slots".
+/// - Source: docs/internals/zookeeper/semantics.md, "Slots".
 final class KeySlots: Sendable {
     /// A key, and the number of its next write.
     struct Slot: Sendable {

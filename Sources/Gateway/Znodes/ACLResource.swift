@@ -105,7 +105,7 @@ extension ACL {
     /// The entry without the hash of a password. Clients that are not allowed to change the ACL get
     /// this form, because the hash would help them to guess the password.
     ///
-    /// - Source: docs/internals/semantics.md, "Access control".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Access control".
     fileprivate var withoutDigest: ACL {
         guard identity.scheme == "digest",
             let colon = identity.id.utf8.firstIndex(of: UInt8(ascii: ":"))

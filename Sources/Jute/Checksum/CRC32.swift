@@ -2,7 +2,7 @@ import CDeflate
 
 /// CRC-32 with zlib's polynomial, used for the digest of a znode and for `Proposal.checksum`.
 ///
-/// - Source: docs/internals/files.md, "Digest of a tree".
+/// - Source: docs/internals/zookeeper/files.md, "Digest of a tree".
 package struct CRC32: StreamingChecksum, Equatable {
     package private(set) var value: UInt32 = 0
 

@@ -11,7 +11,8 @@
 /// The lengths in the stream may be wrong. So the decoder never allocates memory for bytes that
 /// have not arrived.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Packets"; docs/internals/files.md, "Snapshots".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Packets";
+///   docs/internals/zookeeper/files.md, "Snapshots".
 package struct LearnerStreamDecoder: Sendable {
     /// The sender of the stream. Only a leader's SNAP is followed by a snapshot.
     package enum Source: Sendable {

@@ -4,7 +4,7 @@ package typealias EnsembleID = UInt64
 
 /// A message that servers send each other during an election.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Notifications".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Notifications".
 package struct Notification: Equatable, Sendable {
     package enum State: Int32, Sendable {
         case looking = 0

@@ -1,6 +1,6 @@
 /// A packet between a learner and its leader. Packets follow each other without a length prefix.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Packets".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Packets".
 @usableFromInline
 package struct QuorumPacket: Equatable, Sendable {
     @usableFromInline

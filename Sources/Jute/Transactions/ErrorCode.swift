@@ -1,7 +1,7 @@
 /// ZooKeeper's error numbers. They appear in error transactions, in replies, and in the results of
 /// a multi.
 ///
-/// - Source: docs/internals/semantics.md, "Error codes".
+/// - Source: docs/internals/zookeeper/semantics.md, "Error codes".
 @usableFromInline
 package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
     @usableFromInline package var rawValue: Int32

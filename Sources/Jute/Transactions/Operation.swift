@@ -202,7 +202,7 @@ extension JuteWriter {
 }
 
 extension CreateOperation {
-    /// - Source: docs/internals/semantics.md, "Modes".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Modes".
     fileprivate init(code: OperationCode, from reader: inout JuteReader) throws {
         let path = try reader.readPath()
         let data = try reader.readBuffer()

@@ -1,7 +1,7 @@
 /// The numbers of operations. Requests and transactions use the same numbers.
 ///
-/// - Source: docs/internals/semantics.md, "Operation codes";
-///   docs/internals/files.md, "Transaction bodies".
+/// - Source: docs/internals/zookeeper/semantics.md, "Operation codes";
+///   docs/internals/zookeeper/files.md, "Transaction bodies".
 @usableFromInline
 package struct OperationCode: RawRepresentable, Hashable, Sendable {
     @usableFromInline package var rawValue: Int32

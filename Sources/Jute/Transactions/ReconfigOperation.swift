@@ -1,6 +1,6 @@
 /// A request to change the members of the ensemble.
 ///
-/// - Source: docs/internals/semantics.md, "Changes of the members".
+/// - Source: docs/internals/zookeeper/semantics.md, "Changes of the members".
 package struct ReconfigOperation: Equatable, Sendable {
     /// Lines `server.N=…` to add or to replace, separated by commas.
     package var joining: [UInt8]?

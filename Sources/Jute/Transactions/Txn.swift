@@ -1,7 +1,7 @@
 /// The body of a transaction. It contains new values, not differences. So applying it twice has the
 /// same result as applying it once.
 ///
-/// - Source: docs/internals/files.md, "Transaction bodies".
+/// - Source: docs/internals/zookeeper/files.md, "Transaction bodies".
 package enum Txn: Equatable, Sendable {
     indirect case create(CreateTxn)
     /// A delete, or a deleteContainer if `container` is true. They differ only in their type.

@@ -1,6 +1,6 @@
 /// A transaction as it is proposed and logged: header, body and, if there is one, the digest.
 ///
-/// - Source: docs/internals/files.md, "Payload of a record".
+/// - Source: docs/internals/zookeeper/files.md, "Payload of a record".
 package struct TxnRecord: Equatable, Sendable {
     package let header: TxnHeader
     package let txn: Txn

@@ -7,7 +7,7 @@ package import ZnodeTree
 /// the write cannot create this znode again, so the leader refuses the whole copy. A later write of a
 /// *slot* raises the version of the record instead, which a copy cannot do again either.
 ///
-/// - Source: docs/internals/semantics.md, "Idempotency keys".
+/// - Source: docs/internals/zookeeper/semantics.md, "Idempotency keys".
 package struct IdempotencyKey: Equatable, Sendable {
     /// One of the writes that use a record again.
     package struct SlotWrite: Equatable, Sendable {

@@ -3,7 +3,7 @@ import Jute
 /// The node's own session. The node uses it for writes of clients that have no session, because a
 /// leader refuses a write without an open session.
 ///
-/// - Source: docs/internals/semantics.md, "Sessions".
+/// - Source: docs/internals/zookeeper/semantics.md, "Sessions".
 enum GatewaySession: Equatable {
     case none
     /// The node has sent a createSession, which is not applied yet.

@@ -7,7 +7,7 @@ package import ZnodeTree
 /// If the tree is out of date, the leader may refuse the request. A refused request changes
 /// nothing, so the write is compiled again with a newer tree.
 ///
-/// - Source: docs/internals/semantics.md, "Requests that ZooKeeper lacks".
+/// - Source: docs/internals/zookeeper/semantics.md, "Requests that ZooKeeper lacks".
 package struct RequestCompiler: Sendable {
     /// A request, and how its results correspond to the client's operations.
     package struct Compiled: Equatable, Sendable {

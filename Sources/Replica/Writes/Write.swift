@@ -104,7 +104,7 @@ package struct CreateOptions: Equatable, Sendable {
 /// A write as a client requests it. It can do more than ZooKeeper's requests, but it always becomes
 /// ordinary ZooKeeper transactions.
 ///
-/// - Source: docs/internals/semantics.md, "Requests that ZooKeeper lacks".
+/// - Source: docs/internals/zookeeper/semantics.md, "Requests that ZooKeeper lacks".
 package indirect enum Write: Equatable, Sendable {
     /// Creates a znode, or replaces the data of an existing one.
     ///

@@ -44,7 +44,7 @@ extension DataDirectory {
     ///   has written the oldest log file, a snapshot is needed: `.layout` if there is none, and
     ///   `.damagedSnapshot` if all are damaged. Also `.disk`, and the errors
     ///   of `record`.
-    /// - Source: docs/internals/files.md, "Loading and replay".
+    /// - Source: docs/internals/zookeeper/files.md, "Loading and replay".
     package func recover(
         beginSnapshot: (SnapshotName?) -> Void,
         body: (UnsafeRawBufferPointer) throws -> Int?,

@@ -8,7 +8,7 @@ extension DataDirectory {
     ///   - log: The log. All records queued for it must have been written.
     /// - Returns: Whether the log was cut, and if so, whether the state must be read again.
     /// - Throws: `.disk`, `.damagedLog`, `.dead`.
-    /// - Source: docs/internals/files.md, "Cutting a log back".
+    /// - Source: docs/internals/zookeeper/files.md, "Cutting a log back".
     package func truncate(
         to zxid: Zxid, _ log: inout TransactionLog
     ) throws(StorageError) -> TruncationOutcome {

@@ -63,7 +63,7 @@ package final class DataDirectory: Sendable {
     ///     the directory is not locked. So another process may write to it at the same time.
     /// - Throws: `.locked` if another process has the directory open, `.layout` for files in the
     ///   wrong place, `.damagedFile`, `.disk`.
-    /// - Source: docs/internals/files.md, "Names".
+    /// - Source: docs/internals/zookeeper/files.md, "Names".
     package init(
         _ configuration: Configuration, on disk: any Disk, readOnly: Bool = false
     ) throws(StorageError) {

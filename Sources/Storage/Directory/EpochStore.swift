@@ -6,7 +6,7 @@ package import Jute
 /// Each epoch is in a file with ZooKeeper's name and format. Two other files have copies of both
 /// epochs, with a checksum.
 ///
-/// - Source: docs/internals/files.md, "Epoch files";
+/// - Source: docs/internals/zookeeper/files.md, "Epoch files";
 ///   docs/internals/storage.md, "What was lost".
 package struct EpochStore: Sendable {
     package private(set) var accepted: Epoch

@@ -2,7 +2,7 @@ package import Jute
 
 /// The names of files in `version-2`.
 ///
-/// - Source: docs/internals/files.md, "Names" and "Files of Aviary".
+/// - Source: docs/internals/zookeeper/files.md, "Names" and "Files of Aviary".
 package enum FileNames {
     /// The folder in `dataDir` and in `dataLogDir` that contains the files that are listed here,
     /// except `initialize`, `myid` and `aviary.members`.

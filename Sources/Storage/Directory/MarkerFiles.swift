@@ -3,7 +3,7 @@
 ///
 /// The log, the epochs and the reserve keep their own files.
 ///
-/// - Source: docs/internals/files.md, "Files of Aviary".
+/// - Source: docs/internals/zookeeper/files.md, "Files of Aviary".
 package struct MarkerFiles: Sendable {
     let folders: DataFolders
     let disk: any Disk

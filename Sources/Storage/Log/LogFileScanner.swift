@@ -14,7 +14,7 @@ struct LogFileScanner {
 
         /// Whether ZooKeeper treats this end as normal.
         ///
-        /// - Source: docs/internals/files.md, "Where a log ends".
+        /// - Source: docs/internals/zookeeper/files.md, "Where a log ends".
         var isNormalEndInZooKeeper: Bool {
             switch problem {
             case nil, .endOfFile, .hole, .badEndMark: true

@@ -16,7 +16,7 @@ package struct LogPosition: Hashable, Sendable {
 
 /// The format of ZooKeeper's transaction log.
 ///
-/// - Source: docs/internals/files.md, "Transaction log".
+/// - Source: docs/internals/zookeeper/files.md, "Transaction log".
 package enum LogFormat {
     /// "ZKLG", version 2, database id 0.
     package static let header: [UInt8] = [
@@ -50,7 +50,7 @@ package enum LogFormat {
     ///   - size: The file's size now.
     ///   - block: `preAllocSize` in bytes; 0 for no preallocation.
     /// - Returns: The new size; `size` if there is enough space.
-    /// - Source: docs/internals/files.md, "Padding".
+    /// - Source: docs/internals/zookeeper/files.md, "Padding".
     static func preallocatedSize(from start: Int, to end: Int, size: Int, block: Int) -> Int {
         guard block > 0 else { return size }
         // The result is the size that ZooKeeper would choose. ZooKeeper writes the header of a new

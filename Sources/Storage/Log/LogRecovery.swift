@@ -5,7 +5,7 @@ import Jute
 /// repairs.
 ///
 /// - Source: docs/internals/storage.md, "Torn or rotten";
-///   docs/internals/files.md, "Where a log ends".
+///   docs/internals/zookeeper/files.md, "Where a log ends".
 struct LogRecovery {
     /// A change that the caller must make before it writes to the log.
     enum Repair: Equatable {

@@ -12,7 +12,7 @@ package import Jute
 /// failure it may be too low.
 ///
 /// - Source: docs/internals/storage.md, "Torn or rotten";
-///   docs/internals/files.md, "Sidecars".
+///   docs/internals/zookeeper/files.md, "Sidecars".
 package enum Sidecar {
     static let slotSize = 32
     static let headerSlots = 1

@@ -15,7 +15,7 @@ extension TransactionLog {
     ///   example because a file was deleted. Then nothing is changed, so that the next start still
     ///   finds the damage.
     /// - Throws: `.damagedLog` if a record up to `zxid` cannot be read, `.disk`, `.dead`.
-    /// - Source: docs/internals/files.md, "Cutting a log back".
+    /// - Source: docs/internals/zookeeper/files.md, "Cutting a log back".
     package mutating func truncate(
         to zxid: Zxid, prepare: () throws(StorageError) -> Void = {}
     ) throws(StorageError) -> Zxid? {

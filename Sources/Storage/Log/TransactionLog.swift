@@ -8,7 +8,7 @@ package import Jute
 ///
 /// After each start of the node, the log begins a new file. It never appends to an older file.
 ///
-/// - Source: docs/internals/files.md, "Transaction log";
+/// - Source: docs/internals/zookeeper/files.md, "Transaction log";
 ///   docs/internals/storage.md, "Torn or rotten".
 package struct TransactionLog: ~Copyable, Sendable {
     /// The last transaction in the log, or the snapshot's zxid if the log has no later transaction.

@@ -2,7 +2,7 @@ package import Jute
 
 /// The format of ZooKeeper's snapshot file, except its body.
 ///
-/// - Source: docs/internals/files.md, "Snapshots".
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots".
 package enum SnapshotFormat {
     /// "ZKSN", version 2, database id -1.
     package static let header: [UInt8] = [
@@ -38,7 +38,7 @@ package struct SnapshotSummary: Equatable, Sendable {
 
     /// The last transaction whose effects may be in the snapshot; nil if it is unknown.
     ///
-    /// - Source: docs/internals/files.md, "Fuzzy snapshots".
+    /// - Source: docs/internals/zookeeper/files.md, "Fuzzy snapshots".
     package var upperBound: Zxid? {
         digest.flatMap { $0.zxid >= name.zxid ? $0.zxid : nil }
     }

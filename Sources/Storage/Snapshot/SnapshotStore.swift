@@ -2,7 +2,7 @@ package import Jute
 
 /// The snapshots of a data directory. This type does not decode the bodies of snapshots.
 ///
-/// - Source: docs/internals/files.md, "Snapshots".
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots".
 package struct SnapshotStore: Sendable {
     package let disk: any Disk
     /// The folder of the snapshots, normally `version-2`.

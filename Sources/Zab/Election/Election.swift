@@ -2,7 +2,7 @@ import Jute
 
 /// Fast leader election: one round after another until a quorum agrees.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Elections".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Elections".
 struct Election: Sendable {
     /// The last vote that a server has sent, and the server's state and round.
     private struct LastVote {

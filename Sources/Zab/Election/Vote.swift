@@ -33,7 +33,7 @@ package struct Vote: Equatable, Sendable {
     /// Whether this vote is better than `other`. The higher epoch wins, then the higher zxid, then
     /// the higher server id.
     ///
-    /// - Source: docs/internals/quorum-protocol.md, "Votes"; ZOOKEEPER-1154, -1156.
+    /// - Source: docs/internals/zookeeper/quorum-protocol.md, "Votes"; ZOOKEEPER-1154, -1156.
     package func beats(_ other: Vote, in quorum: QuorumVerifier) -> Bool {
         guard quorum.weight(of: leader) != 0 else { return false }
         if peerEpoch != other.peerEpoch { return peerEpoch > other.peerEpoch }

@@ -3,7 +3,7 @@ import Jute
 
 /// The role of a leader, from the choice of an epoch to the broadcast.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Discovery" to "Requests".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Discovery" to "Requests".
 struct Leader: Sendable {
     enum Phase: Equatable {
         /// Waits for FOLLOWERINFO of a quorum.

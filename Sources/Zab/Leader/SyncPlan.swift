@@ -25,7 +25,7 @@ enum SyncPlan: Equatable {
     ///   - committed: The end of the log that learners get. Until the leader is established,
     ///     this is the end of its log. Afterwards, it is the last committed zxid.
     /// - Returns: The plan.
-    /// - Source: docs/internals/quorum-protocol.md, "DIFF, TRUNC or SNAP".
+    /// - Source: docs/internals/zookeeper/quorum-protocol.md, "DIFF, TRUNC or SNAP".
     static func choose(
         last: Zxid, _ told: AckEpoch, log: RecentLog, committed: Zxid
     ) -> SyncPlan {

@@ -2,7 +2,7 @@ import Jute
 
 /// The role of a follower or observer.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Rules for a learner".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Rules for a learner".
 struct Learner: Sendable {
     enum Phase: Equatable {
         /// Connecting. The leader may not be listening yet.

@@ -3,7 +3,7 @@ package import Jute
 /// The members of an ensemble, and the rules for their quorum. ZooKeeper calls this a
 /// configuration.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Configuration text".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Configuration text".
 package struct Membership: Equatable, Sendable {
     /// The members in the order of their ids. Empty for a node that stands alone.
     package private(set) var servers: [Server] = []

@@ -2,7 +2,7 @@ package import Jute
 
 /// Decides whether a set of servers is a quorum.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Quorums".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Quorums".
 package enum QuorumVerifier: Equatable, Sendable {
     /// More than half of the voters.
     case majority(voters: Set<PeerID>)
@@ -97,7 +97,7 @@ package struct EnsembleMembers: Equatable, Sendable {
     package var quorum: QuorumVerifier
     /// The configuration text in notifications and in NEWLEADER.
     ///
-    /// - Source: docs/internals/quorum-protocol.md, "Configuration text".
+    /// - Source: docs/internals/zookeeper/quorum-protocol.md, "Configuration text".
     package var configText: [UInt8]
     /// For static members: the version in the name of their `dynamicConfigFile`, from a time when
     /// they could change. ZooKeeper servers with this file still tell this version to their leader.

@@ -2,7 +2,7 @@ package import Jute
 
 /// ZooKeeper's schemes and rules for access control.
 ///
-/// - Source: docs/internals/semantics.md, "Access control".
+/// - Source: docs/internals/zookeeper/semantics.md, "Access control".
 package enum AccessPolicy {
     /// Whether one of `identities` has a permission.
     ///

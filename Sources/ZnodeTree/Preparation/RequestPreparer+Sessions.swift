@@ -14,7 +14,7 @@ extension RequestPreparer {
     /// Prepares a closeSession, which also deletes the ephemerals of the session. A closeSession is
     /// accepted even if the session does not exist.
     ///
-    /// - Source: docs/internals/semantics.md, "Ephemerals".
+    /// - Source: docs/internals/zookeeper/semantics.md, "Ephemerals".
     mutating func closeSession(_ request: Request, _ tree: DataTree) -> Txn {
         let paths = outstanding.ephemerals(of: request.input.session, over: tree)
         // Consecutive paths often have the same parent. Such a parent is changed only once.

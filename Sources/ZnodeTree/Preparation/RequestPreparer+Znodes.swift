@@ -2,7 +2,7 @@ import Jute
 
 /// The checks of each operation.
 ///
-/// - Source: docs/internals/semantics.md, "Order of checks".
+/// - Source: docs/internals/zookeeper/semantics.md, "Order of checks".
 extension RequestPreparer {
     // MARK: create
 

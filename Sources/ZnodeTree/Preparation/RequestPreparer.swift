@@ -9,7 +9,7 @@ package import Jute
 ///
 /// Some checks are stricter than in ZooKeeper.
 ///
-/// - Source: docs/internals/semantics.md, "Order of checks" and "Where Aviary differs".
+/// - Source: docs/internals/zookeeper/semantics.md, "Order of checks" and "Where Aviary differs".
 package struct RequestPreparer: Sendable {
     /// A request as it reaches the leader.
     package struct Input: Sendable {
@@ -184,7 +184,7 @@ package struct RequestPreparer: Sendable {
     /// Prepares a multi. Either all of its operations are applied or none. If one fails, the record
     /// tells which one.
     ///
-    /// - Source: docs/internals/files.md, "Transaction bodies".
+    /// - Source: docs/internals/zookeeper/files.md, "Transaction bodies".
     private mutating func multi(
         _ operations: [Operation], request: Request, in tree: DataTree, afterStep: () -> Void
     ) throws(ErrorCode) -> Txn {

@@ -2,7 +2,7 @@ package import Jute
 
 /// Creates session ids in ZooKeeper's form: the server's id, 40 bits of a clock, and a counter.
 ///
-/// - Source: docs/internals/quorum-protocol.md, "Sessions".
+/// - Source: docs/internals/zookeeper/quorum-protocol.md, "Sessions".
 package struct SessionIDGenerator: Sendable {
     private var next: Int64
 

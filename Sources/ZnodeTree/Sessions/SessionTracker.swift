@@ -6,7 +6,7 @@ package import Jute
 /// in which its timeout ends. But it does not expire before all servers have reported which
 /// sessions were used up to that time.
 ///
-/// - Source: docs/internals/semantics.md, "Sessions".
+/// - Source: docs/internals/zookeeper/semantics.md, "Sessions".
 package struct SessionTracker: Sendable {
     private struct Tracked: Sendable {
         /// When the timeout ends.

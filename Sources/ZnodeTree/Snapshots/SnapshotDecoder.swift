@@ -24,7 +24,7 @@ package struct SnapshotBatch: Sendable {
 /// It needs no tree. So it can decode a piece while another thread gives the previous one to the
 /// `TreeBuilder`.
 ///
-/// - Source: docs/internals/files.md, "Snapshots", parts 2 to 4.
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots", parts 2 to 4.
 package struct SnapshotDecoder: Sendable {
     private enum Phase: Sendable {
         case sessionCount

@@ -37,7 +37,7 @@ extension SnapshotError: CustomStringConvertible {
 /// It does both steps on the caller's thread, as is needed for a leader's state. `TreeReader` in
 /// `Storage` reads files with two threads.
 ///
-/// - Source: docs/internals/files.md, "Snapshots", parts 2 to 4.
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots", parts 2 to 4.
 package struct SnapshotLoader: Sendable {
     package enum Progress: Equatable, Sendable {
         case needsMore

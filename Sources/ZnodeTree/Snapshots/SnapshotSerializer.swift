@@ -6,7 +6,7 @@ import Jute
 /// It has its own copy of the tree, so the original tree can change before everything is written.
 /// It returns the bytes in chunks, so it needs little memory.
 ///
-/// - Source: docs/internals/files.md, "Snapshots", parts 2 to 4.
+/// - Source: docs/internals/zookeeper/files.md, "Snapshots", parts 2 to 4.
 package struct SnapshotSerializer: Sendable {
     private enum Phase: Sendable {
         case start, sessions, acls, znodes, done

@@ -5,7 +5,7 @@ import Jute
 /// The table counts how many znodes use a list. When no znode uses the list any more, it is
 /// removed.
 ///
-/// - Source: docs/internals/files.md, "ACL table".
+/// - Source: docs/internals/zookeeper/files.md, "ACL table".
 struct ACLTable: Sendable {
     /// `world:anyone` with all permissions. Only built-in znodes have this number, and snapshots do
     /// not list it.

@@ -5,7 +5,7 @@ package import Jute
 /// `cversion` counts only created children, and `ephemeralOwner` also encodes containers and TTLs.
 /// `Stat` has the form for clients.
 ///
-/// - Source: docs/internals/semantics.md, "Stat".
+/// - Source: docs/internals/zookeeper/semantics.md, "Stat".
 package struct StoredStat: BitwiseCopyable, Hashable, Sendable {
     package var czxid: Int64 = 0
     package var mzxid: Int64 = 0
@@ -65,8 +65,8 @@ package struct StoredStat: BitwiseCopyable, Hashable, Sendable {
     ///
     /// - Parameter contentCRC: CRC-32 of the path followed by the data.
     /// - Returns: The digest. The digest of a tree is the sum of the digests of its znodes.
-    /// - Source: docs/internals/files.md, "Digest of a tree". In a snapshot, pzxid comes last; here
-    ///   it comes third.
+    /// - Source: docs/internals/zookeeper/files.md, "Digest of a tree". In a snapshot, pzxid comes
+    ///   last; here it comes third.
     func digest(contentCRC: UInt32) -> UInt64 {
         withUnsafeTemporaryAllocation(byteCount: 60, alignment: 8) { bytes in
             bytes.storeBytes(of: czxid.bigEndian, toByteOffset: 0, as: Int64.self)
@@ -87,7 +87,7 @@ package struct StoredStat: BitwiseCopyable, Hashable, Sendable {
 
 /// The mode of a znode. It is stored in `ephemeralOwner`.
 ///
-/// - Source: docs/internals/semantics.md, "Modes".
+/// - Source: docs/internals/zookeeper/semantics.md, "Modes".
 package enum ZnodeMode: Equatable, Sendable {
     case persistent
     case ephemeral(SessionID)

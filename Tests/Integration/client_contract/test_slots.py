@@ -1,6 +1,6 @@
 """Each library uses its keys again, and every write stays exactly once.
 
-docs/internals/semantics.md has the rules.
+docs/internals/zookeeper/semantics.md has the rules.
 """
 
 import shutil

@@ -17,12 +17,12 @@ PATCH = """\
 """
 
 
-def findings(root, *, page="", patched="propose"):
+def findings(root, *, page="", patched="propose", path="zab.md"):
     files = {
         "Sources/Leader.swift": SOURCE,
         "Sources/Learner.swift": "struct Learner {}\n",
         "ARCHITECTURE.md": "",
-        "docs/internals/zab.md": page,
+        f"docs/internals/{path}": page,
         "Tests/Mutations/consensus/bug.patch": PATCH.format(name=patched),
     }
     for name, text in files.items():
@@ -51,6 +51,10 @@ def test_names_that_exist(tmp_path):
 )
 def test_a_name_that_is_gone(tmp_path, page):
     assert page.split("`")[1] in findings(tmp_path, page=page)
+
+
+def test_a_page_in_a_subfolder(tmp_path):
+    assert "Leader.resign" in findings(tmp_path, page="`Leader.resign`", path="zookeeper/files.md")
 
 
 def test_a_mutation_that_no_longer_applies(tmp_path):

@@ -107,8 +107,10 @@ class TestTheCommands:
 
 def test_the_index_of_the_internals_lists_every_page():
     index = ROOT / "docs/internals/README.md"
-    listed = re.findall(r"\]\(([\w-]+\.md)\)", index.read_text())
-    assert sorted([*listed, index.name]) == sorted(page.name for page in index.parent.glob("*.md"))
+    listed = re.findall(r"\]\((\w[\w/-]+\.md)\)", index.read_text())
+    assert sorted(index.parent / name for name in listed) == sorted(
+        page for page in index.parent.rglob("*.md") if page != index
+    )
 
 
 def test_every_resource_is_described_once_and_has_an_example():

@@ -1,4 +1,5 @@
-// Lets a busy client use its idempotency keys again. Source: docs/internals/semantics.md, "Slots".
+// Lets a busy client use its idempotency keys again.
+// Source: docs/internals/zookeeper/semantics.md, "Slots".
 
 import { retentionIn } from './retries.js'
 import { stopwatch } from './time.js'

@@ -1,4 +1,7 @@
-"""Lets a busy client use its idempotency keys again. See docs/internals/semantics.md, "Slots"."""
+"""Lets a busy client use its idempotency keys again.
+
+See docs/internals/zookeeper/semantics.md, "Slots".
+"""
 
 import secrets
 from collections import deque
