@@ -44,7 +44,11 @@ def _is_free(port):
 
 @pytest.mark.parametrize(
     "page",
-    ["Tests/Integration/recovery/open_nodes.md", REPLACING, "docs/internals/members.md"],
+    [
+        "Tests/Integration/recovery/open_nodes.md",
+        REPLACING,
+        "Tests/Integration/recovery/static_members.md",
+    ],
 )
 def test_the_commands_of_a_page(page, tmp_path):
     http, quorum, election = (_four_in_a_row() for _ in range(3))
