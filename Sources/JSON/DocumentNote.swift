@@ -4,7 +4,7 @@ import Jute
 ///
 ///     {"/note":{".":"object","a%2Fb":"escaped","limits":"object","pin":"string"}}
 ///
-/// - Source: docs/internals/requests.md, "Notes".
+/// - Source: docs/internals/history.md, "Notes".
 package struct DocumentNote: Equatable, Sendable {
     /// A JSON type that does not follow from a leaf's text.
     package enum LeafType: String, Sendable {

@@ -1,5 +1,5 @@
 // The types and real names of keys, which are noted in their folder's value.
-// Source: docs/internals/requests.md, "Notes".
+// Source: docs/internals/history.md, "Notes".
 
 /** @typedef {{ type?: string, isEscaped?: boolean }} Entry */
 /** @typedef {{ text?: string, base64?: string }} Value */

@@ -12,7 +12,7 @@ package import ZnodeTree
 /// - A write of a key also writes its entry, and leaves the folder's other entries alone.
 /// - A change of an entry also writes its key. So ACLs, watches, guards and the history apply.
 ///
-/// - Source: docs/internals/requests.md, "Notes".
+/// - Source: docs/internals/history.md, "Notes".
 package struct KeyNotes {
     typealias Entry = DocumentNote.Entry
 

@@ -13,7 +13,7 @@ enum ZnodeShape: Equatable {
 /// Decides the own value of one znode in a write of a document: an ordinary value, or a note about its
 /// children.
 ///
-/// - Source: docs/internals/requests.md, "Notes".
+/// - Source: docs/internals/history.md, "Notes".
 struct NotePlan {
     /// The members that are znodes. Their content is nil if they must go.
     private(set) var children: [(znode: [UInt8], isEscaped: Bool, content: Document?)] = []

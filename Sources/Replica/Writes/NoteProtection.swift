@@ -4,7 +4,7 @@ import ZnodeTree
 
 /// Keeps a plain write of a folder from destroying its note, which has the types and names of its keys.
 ///
-/// - Source: docs/internals/requests.md, "Notes".
+/// - Source: docs/internals/history.md, "Notes".
 struct NoteProtection {
     private let caller: Caller
     /// The folders that earlier steps of the same transaction have written or deleted.
