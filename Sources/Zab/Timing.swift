@@ -50,6 +50,8 @@ package struct Timing: Equatable, Sendable {
     /// voter repeats its vote every `maxNotificationInterval`.
     var notificationValidity: Milliseconds { 5 * maxNotificationInterval }
     /// The longest time between two votes to a ZooKeeper server: twice its own longest pause.
+    /// After a long election, such a server may learn of the winner this late, if it reaches no
+    /// other server.
     var maxZooKeeperPause: Milliseconds { 120_000 }
     package var syncPeriod: Milliseconds { tickTime * syncLimit }
     /// The time between two heartbeats; nil if none are sent.
