@@ -1,6 +1,6 @@
 /// For how long the nodes keep one idempotency key, and what follows from that.
 ///
-/// - Source: docs/guides/clients.md, "The outcome of a write".
+/// - Source: docs/internals/calls.md, "The age of a key".
 struct IdempotencyKeyExpiry {
     /// What the key allows at one moment.
     struct Status {

@@ -1,7 +1,7 @@
 /// Where and when a session is renewed: at two nodes in turn, so that the failure of one leaves an
 /// open connection.
 ///
-/// - Source: docs/guides/clients.md, "Renewing a session".
+/// - Source: docs/internals/calls.md, "Renewing a session".
 struct RenewalPlan: Sendable {
     struct Attempt: Equatable {
         let node: Endpoint

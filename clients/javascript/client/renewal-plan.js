@@ -3,7 +3,7 @@ import { longestTokenWait } from './token.js'
 
 /**
  * Where and when a session is renewed: at two nodes in turn, so that the failure of one leaves an
- * open connection. Source: docs/guides/clients.md, "Renewing a session".
+ * open connection. Source: docs/internals/calls.md, "Renewing a session".
  */
 export class RenewalPlan {
   /**

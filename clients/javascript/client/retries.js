@@ -1,4 +1,4 @@
-// When a request is sent again, and for how long. Source: docs/guides/clients.md.
+// When a request is sent again, and for how long. Source: docs/internals/calls.md.
 
 import { stopwatch } from './time.js'
 

@@ -1,4 +1,4 @@
-"""For how long an idempotency key may be sent. See docs/guides/clients.md."""
+"""For how long an idempotency key may be sent. See docs/internals/calls.md."""
 
 from collections.abc import Mapping
 from urllib.parse import quote

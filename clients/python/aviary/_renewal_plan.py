@@ -1,4 +1,4 @@
-"""Where and when a session is renewed. See "Renewing a session" in docs/guides/clients.md."""
+"""Where and when a session is renewed. See "Renewing a session" in docs/internals/calls.md."""
 
 from dataclasses import dataclass
 

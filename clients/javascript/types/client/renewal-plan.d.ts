@@ -1,6 +1,6 @@
 /**
  * Where and when a session is renewed: at two nodes in turn, so that the failure of one leaves an
- * open connection. Source: docs/guides/clients.md, "Renewing a session".
+ * open connection. Source: docs/internals/calls.md, "Renewing a session".
  */
 export class RenewalPlan {
     /**
