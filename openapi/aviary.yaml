@@ -3184,7 +3184,7 @@ paths:
         its entry. If the entry is deleted while a request waits, the response to this request is 404
         `no-node`.
 
-        Entries are children of the lock's znode, so they show in documents, templates and
+        The lock's znode shows in documents and templates, and its entries can show in
         `/v1/targets`. Give a lock a path of its own, such as `/app/jobs/nightly` beside `/app/config`.
       parameters:
         - $ref: '#/components/parameters/wait'
@@ -3322,8 +3322,8 @@ paths:
       operationId: readElection
       summary: The leader of an election, and the candidates.
       description: |
-        This is an ordinary read, which may be stale. But if the session in `Aviary-Session` is the
-        `leader`, the node confirms that with a quorum first, as for a read of the entry.
+        If the session in `Aviary-Session` is the `leader`, the node confirms that with a quorum
+        first, even for a local read.
 
         With a wait and `If-None-Match`, the request waits until the tag changes. The response is
         404 until the election has had its first candidate.
@@ -3374,7 +3374,7 @@ paths:
         So a client that no longer wants to be a candidate must delete its entry. If the entry is
         deleted while a request waits, the response to this request is 404 `no-node`.
 
-        Entries are children of the election's znode, so they show in documents, templates and
+        The election's znode shows in documents and templates, and its entries can show in
         `/v1/targets`. Give an election a path of its own, such as `/app/leader` beside `/app/config`.
       parameters:
         - $ref: '#/components/parameters/wait'
@@ -5315,7 +5315,7 @@ components:
               text: {type: string}
     PendingLoss:
       type: object
-      description: How much a held node would lose by joining. Other nodes leave it out. Since 0.8.
+      description: How much a held node would lose by joining. Other nodes leave it out.
       required: [transactions, writes, lastWrite]
       properties:
         transactions: {type: [integer, 'null'], description: Null if it would lose all its data.}
@@ -5478,7 +5478,7 @@ components:
         writesByPath:
           description: >-
             All writes that would be lost, except those to `/aviary` and `/zookeeper`, in at most
-            50 rows that are sorted by path. Since 0.8.
+            50 rows that are sorted by path.
           type: array
           items:
             type: object
