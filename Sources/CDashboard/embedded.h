@@ -110,10 +110,6 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/reference/limits.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','m','e','t','r','i','c','s','.','m','d','\n',
 #embed "../../docs/reference/metrics.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','n','a','m','e','s','.','m','d','\n',
-#embed "../../docs/reference/names.md" suffix(,)
-'\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','o','t','h','e','r','-','i','n','s','t','a','l','l','a','t','i','o','n','s','.','m','d','\n',
-#embed "../../docs/reference/other-installations.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','p','e','r','f','o','r','m','a','n','c','e','.','m','d','\n',
 #embed "../../docs/reference/performance.md" suffix(,)
 '\f','d','o','c','s','/','r','e','f','e','r','e','n','c','e','/','p','r','o','b','l','e','m','s','.','m','d','\n',

@@ -127,7 +127,7 @@ def test_managed_members_and_an_application_without_glibc(buildah, containers, t
 
     for file in (shutil.which("busybox"), tmp_path / "node1/ca.pem"):
         shutil.copy(file, buildah.folder / "context")
-    (recipe,) = blocks("docs/reference/other-installations.md", "The portable folder", "dockerfile")
+    (recipe,) = blocks("docs/operations/install.md", "The portable folder", "dockerfile")
     buildah.build_lines(
         "application", "FROM scratch", "COPY busybox ca.pem /", "USER 1000", recipe.text
     )

@@ -13,7 +13,7 @@ from harness.aviary import ROOT
 from harness.ports import free_port
 
 FOLDER = ROOT / "docs/reference"
-PAGES = ["http.md", "names.md", "problems.md", "metrics.md"]
+PAGES = ["http.md", "values.md", "problems.md", "metrics.md"]
 PAGES += sorted(f"http/{page.name}" for page in FOLDER.glob("http/*.md"))
 OPENAPI = json.loads((ROOT / "openapi/aviary.json").read_text())
 # The examples of this page change the members and the leader.
@@ -141,10 +141,10 @@ def test_the_examples_that_change_the_ensemble(make_ensemble, tmp_path):
 
 @pytest.mark.parametrize(
     ("heading", "status", "code"),
-    [("What is refused", 400, "bad-path"), ("Reserved names", 403, "forbidden")],
+    [("Refused names", 400, "bad-path"), ("Reserved names", 403, "forbidden")],
 )
 def test_the_names_that_are_refused(ensemble, heading, status, code):
-    paths = [path for _, cell in _rows(_section("names.md", heading)) for path in cell.split(", ")]
+    paths = [path for _, cell in _rows(_section("values.md", heading)) for path in cell.split(", ")]
     assert paths
     with ensemble[1].client() as client:
         for path in paths:
