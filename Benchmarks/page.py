@@ -37,13 +37,10 @@ def conditions(sections: Mapping[str, Section]) -> Iterator[str]:
         times = [each[kind] for each in floors]
         return f"{statistics.median(times):.0f} µs ({min(times):.0f}–{max(times):.0f})"
 
-    seconds = sum(each.seconds for each in sections.values())
-    steal = sum(each.steal * each.seconds for each in sections.values()) / seconds
     yield (
         f"On this machine, it takes {floor('disk')} to write and sync a block of 4 KiB, and "
         f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
-        f"before {when}. In the {seconds / 60:.0f} minutes of the run, the host took "
-        f"{100 * steal:.1f} % of the CPU time away (steal time)."
+        f"before {when}."
     )
 
 
