@@ -41,7 +41,9 @@ struct HealthCommand: AsyncParsableCommand {
             if configuration.ensemble.declared.isEmpty {
                 fail(
                     SetUpError(
-                        lack ?? "\(error). For the ensemble of your login, use `aviary status`."))
+                        lack
+                            ?? "\("\(error)".trimmingCharacters(in: ["."])). For the ensemble of your login, use `aviary status`."
+                    ))
             }
             let hint =
                 "\nIf other members have lost their data, `aviary restore --dry-run` shows what to do."

@@ -13,6 +13,7 @@ package struct DiskError: Error, Equatable, Sendable {
 
     package enum Operation: String, Sendable {
         case makeDirectory = "make the directory"
+        case restrict = "set the permissions of"
         case list, examine, open, read, write, resize, sync, rename, remove
         case syncDirectory = "sync the directory"
         case lock

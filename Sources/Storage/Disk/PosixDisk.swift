@@ -25,7 +25,7 @@ package final class PosixDisk: Disk {
 
     package func restrictToOwner(_ directory: String) throws(StorageError) {
         if chmod(directory, 0o700) != 0, errno != EPERM {
-            throw lastError(.makeDirectory, directory)
+            throw lastError(.restrict, directory)
         }
     }
 
