@@ -50,6 +50,8 @@ extension ClusterView {
         """
     }
 
+    private var hasOneVoter: Bool { members.count(where: \.isVoter) == 1 }
+
     private var leaderAdvice: Advice? {
         if isHealthy { return nil }
         if isElecting {
@@ -66,6 +68,11 @@ extension ClusterView {
                 action: leaderLinkAdvice(of: "this node"))
         }
         let voters = members.filter(\.isVoter)
+        if hasOneVoter, voters.first?.isUp == true {
+            return Advice(
+                isCritical: true, problem: "The only voter does not lead, so writes fail.",
+                action: "Follow the advice for its alarms. If it has none, read its log.")
+        }
         let running = voters.count { $0.role != "down" }
         guard running == voters.count else {
             return Advice(
@@ -92,7 +99,9 @@ extension ClusterView {
     private func advice(for member: ClusterMember) -> [Advice] {
         let node = "Node \(member.id)"
         var found = member.alarms.compactMap(Alarm.init).map {
-            $0.advice(node, isTreeFull: member.setUp?.isTreeFull == true)
+            $0.advice(
+                node, isTreeFull: member.setUp?.isTreeFull == true,
+                isOnlyVoter: member.isVoter && hasOneVoter)
         }
         if member.isRemoved {
             found.append(
@@ -183,7 +192,7 @@ extension PeerFailure? {
 }
 
 extension Alarm {
-    fileprivate func advice(_ node: String, isTreeFull: Bool) -> Advice {
+    fileprivate func advice(_ node: String, isTreeFull: Bool, isOnlyVoter: Bool) -> Advice {
         let (isCritical, problem, action) =
             switch self {
             case .held:
@@ -213,6 +222,11 @@ extension Alarm {
                 (
                     true, "may have other data than the other nodes.",
                     "A quorum repairs this by itself. If it happens again, test the node's memory."
+                )
+            case .lostData where isOnlyVoter:
+                (
+                    true, "has lost a part of its data, and no other voter has them.",
+                    #"Stop it, and restore it with `aviary restore`, or with `aviary data restore` if it was set up by hand. See "Disaster recovery: a majority is lost" in docs/operations/recovery.md."#
                 )
             case .lostData:
                 (
