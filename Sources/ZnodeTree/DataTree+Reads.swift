@@ -264,3 +264,26 @@ extension DataTree {
         return sum
     }
 }
+
+extension DataTree {
+    /// The number of znodes without the root and those of the system, such as the records of
+    /// idempotency keys.
+    package var clientZnodeCount: Int {
+        var count = nodeCount - 1
+        var pending = SystemPath.roots.compactMap { find($0) }
+        // These folders can have very many children, which have none of their own.
+        let flat = [SystemPath.outcomes, SystemPath.forgotten].compactMap { find($0) }
+        while let znode = pending.popLast() {
+            count -= 1
+            if flat.contains(znode) {
+                count -= Int(stat(of: znode).numChildren)
+            } else {
+                forEachChild(of: znode) { child in
+                    pending.append(child)
+                    return true
+                }
+            }
+        }
+        return count
+    }
+}

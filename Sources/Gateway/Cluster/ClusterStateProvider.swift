@@ -86,7 +86,7 @@ final class ClusterStateProvider: Sendable {
     private func clusterView() -> ClusterView {
         let status = node.status
         let (zxid, announcements, znodes) = node.served.read { tree in
-            (tree.lastApplied, self.members.announcements(in: tree), tree.nodeCount)
+            (tree.lastApplied, self.members.announcements(in: tree), tree.clientZnodeCount)
         }
         let reports = members.datedReports
         let detector = members.watch.detector
