@@ -36,6 +36,8 @@ struct Event: Sendable {
     }
 
     var zxid: Zxid
+    /// The time of the transaction.
+    var time: Int64
     /// The number of the event within its transaction, from 0. Events that a filter leaves out are
     /// counted too.
     var position: Int32
@@ -89,6 +91,8 @@ struct Event: Sendable {
         json.member("zxid", zxid)
         json.member("type", kind.rawValue)
         json.member("path", path)
+        // The stat of the other kinds has their time.
+        if kind == .deleted || kind == .acl { json.member("time", time) }
         if kind != .deleted {
             json.member("stat", ZnodeState(znode))
         }
@@ -144,14 +148,14 @@ extension HistoricTransaction {
                 let change = changes[index]
                 if position >= start {
                     let event = Event(
-                        zxid: zxid, position: position, kind: Event.Kind(change.kind),
+                        zxid: zxid, time: time, position: position, kind: Event.Kind(change.kind),
                         path: change.path, znode: change.znode, data: change.data,
                         previous: change.previous)
                     guard body(event) else { return }
                 }
                 if let moment = change.parent {
                     let event = Event(
-                        zxid: zxid, position: position + 1, kind: .children,
+                        zxid: zxid, time: time, position: position + 1, kind: .children,
                         path: change.path.parent ?? .root, znode: moment)
                     guard body(event) else { return }
                 }
