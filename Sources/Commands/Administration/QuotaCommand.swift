@@ -7,8 +7,8 @@ struct QuotaCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "quota", abstract: "Show, set or remove the limits of a subtree.",
         discussion: """
-            A write that would exceed a limit is refused. When you set limits, one that you \
-            leave out is removed.
+            A write that would exceed a limit is refused. A limit that you leave out stays as it \
+            is.
 
               aviary quota /teams/web --max-znodes 10000 --max-bytes 50MiB
               aviary quota /teams/web             # the limits, and how much is used
@@ -33,9 +33,15 @@ struct QuotaCommand: ClientCommand {
             return
         }
         let read = Request(.GET, "/v1/quotas", path.path, ["consistency": "linearizable"])
+        var present: JSONValue?
+        if (maxZnodes == nil) != (maxBytes == nil) {
+            do { present = try await client.send(read).json() } catch  where error.kind == .notFound
+            {}
+        }
         let write = Request(.PUT, "/v1/quotas", path.path).fenced().repeatable().with { json in
-            json.member("maxZnodes", maxZnodes)
-            json.member("maxBytes", maxBytes?.bytes)
+            json.member("maxZnodes", maxZnodes ?? present?["maxZnodes"]?.integer)
+            json.member(
+                "maxBytes", maxBytes.map { Int64($0.bytes) } ?? present?["maxBytes"]?.integer)
         }
         let quota = try await client.send(isSetting ? write : read).json()
         if format.json { return output(json: quota) }
