@@ -65,6 +65,8 @@ struct HistoryCommand: ClientCommand {
                 let start = beginning["time"]?.integer.map { "on " + TimeText.local($0) }
                 printNotice(
                     "this node's history begins \(start ?? "after " + beginning[cell: "after"]), so earlier changes are not listed"
+                        + (beginning["fetching"] == nil
+                            ? "" : ". It is fetching them from another member; try again soon")
                 )
             }
         }

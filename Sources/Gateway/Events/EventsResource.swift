@@ -42,7 +42,7 @@ struct EventsResource: Sendable {
                 ? serverSentEvents(reader, call) : eventLines(reader, call)
         }
         let since = try call.query.text("since")
-        let start = try startCursor(since)
+        let start = try startCursor(since, call)
         try node.checkServing()
         let polling = EventPolling(
             events: self, reader: reader, start: start, call: call, isFromOldest: since == "oldest",
@@ -64,9 +64,9 @@ struct EventsResource: Sendable {
         var isReset = false
         do throws(Problem) {
             if let last = call.headers.values("Last-Event-ID").first {
-                start = try startCursor(String(ascii: last) ?? "?")
+                start = try startCursor(String(ascii: last) ?? "?", call)
             } else if let since = try call.query.text("since"), since != "now" {
-                start = try startCursor(since)
+                start = try startCursor(since, call)
             }
         } catch  where error.code == .cursorDiverged {
             isReset = true
@@ -92,7 +92,7 @@ struct EventsResource: Sendable {
         _ reader: EventReader, _ call: Call
     ) throws(Problem) -> Reply {
         let since = try call.query.text("since")
-        let start = since == nil || since == "now" ? nil : try startCursor(since)
+        let start = since == nil || since == "now" ? nil : try startCursor(since, call)
         try node.checkServing()
         try node.requireLeader()
         return try whenCursorApplied(start, for: call) { () throws(Problem) in
@@ -104,11 +104,16 @@ struct EventsResource: Sendable {
 
     /// The cursor for the parameter `since`.
     ///
-    /// - Throws: `bad-parameter`, `cursor-diverged`.
-    private func startCursor(_ since: String?) throws(Problem) -> EventCursor {
+    /// - Throws: `bad-parameter`, `cursor-diverged`, `node-behind`.
+    private func startCursor(_ since: String?, _ call: Call) throws(Problem) -> EventCursor {
         switch since {
         case nil, "now": return node.cursor(node.history.last)
-        case "oldest": return node.cursor(node.history.floor)
+        case "oldest":
+            // A member that is fetching its history would otherwise leave out the older events.
+            guard let floor = source.members.floorAfterFetching,
+                !source.members.isFetchingHistory || !call.credentials.isAnonymous
+            else { throw Problem(.nodeBehind, "This node is still fetching its history.") }
+            return node.cursor(floor)
         case .some(let text):
             guard var cursor = EventCursor(parsing: text) else {
                 throw Problem(

@@ -129,6 +129,9 @@ struct HistoryResource: Sendable {
                                 json.object("beginning") { json in
                                     json.member("after", beginning.after)
                                     json.member("time", beginning.time)
+                                    if past.members.isFetchingHistory {
+                                        json.member("fetching", true)
+                                    }
                                 }
                             }
                             json.member("hint", ifPresent: ErrorHints.scopeHint(of: path, call))

@@ -28,6 +28,24 @@ extension ClusterMonitor {
         zxid < node.history.floor && otherMemberMayHave(historyAfter: zxid)
     }
 
+    /// Whether this node is getting the history before its floor from other members.
+    package var isFetchingHistory: Bool {
+        guard node.history.hasHole, case let floor = node.history.floor, floor > .zero else {
+            return false
+        }
+        return otherMemberMayHave(historyAfter: floor.previous)
+    }
+
+    /// Where this node's history will begin when it has fetched what it lacks. Nil while no member that
+    /// may have more can be asked.
+    package var floorAfterFetching: Zxid? {
+        let floor = node.history.floor
+        guard isFetchingHistory else { return floor }
+        return historySources.map(\.member).filter { $0.floor < floor && floor <= $0.last }.map(
+            \.floor
+        ).min()
+    }
+
     /// The URL of a member that has the whole history after `zxid`.
     package func memberWithHistoryBack(to zxid: Zxid) -> String? {
         historySources.first { $0.member.floor <= zxid && zxid <= $0.member.last }?.url
