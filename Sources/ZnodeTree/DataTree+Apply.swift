@@ -14,7 +14,8 @@ extension DataTree {
     /// - Source: docs/internals/zookeeper/files.md, "Fuzzy snapshots".
     @export(interface)
     package mutating func apply(_ record: TxnRecord, afterStep: () -> Void = {}) -> TxnResult {
-        var result = TxnResult(header: record.header, author: record.author)
+        var result = TxnResult(
+            header: record.header, author: record.author, purpose: record.purpose)
         if case .multi(let txns) = record.txn {
             apply(multi: txns, &result, afterStep)
         } else {

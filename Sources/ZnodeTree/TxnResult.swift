@@ -103,6 +103,7 @@ package struct TxnResult: Equatable, Sendable {
     package var digestMatches: Bool?
     /// See `TxnRecord.author`.
     package var author: String?
+    package var purpose: Purpose?
 
     package var zxid: Zxid { header.zxid }
 

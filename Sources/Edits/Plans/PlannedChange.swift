@@ -173,4 +173,11 @@ extension Caller {
         caller.identities.append(.restorer)
         return caller
     }
+
+    /// This client, for writes that the timeline shows.
+    package func stating(_ purpose: Purpose) -> Caller {
+        var caller = self
+        caller.identities.append(Identity(purpose: purpose))
+        return caller
+    }
 }

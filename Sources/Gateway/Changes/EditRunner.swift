@@ -9,12 +9,15 @@ import ZnodeTree
 struct EditRunner: Sendable {
     let runner: ChangeRunner
 
-    func answer(_ call: Call, isDryRun: Bool, _ planner: @escaping ChangeRunner.Planner<Edit>)
+    func answer(
+        _ call: Call, for purpose: Purpose, isDryRun: Bool,
+        _ planner: @escaping ChangeRunner.Planner<Edit>
+    )
         -> Reply
     {
         .task { () throws(Problem) in
             do throws(Problem) {
-                return try await isDryRun ? preview(call, planner) : apply(call, planner)
+                return try await isDryRun ? preview(call, planner) : apply(call, purpose, planner)
             } catch var problem {
                 if problem.code == .noSpace || problem.code == .tooManyKeys {
                     problem.detail +=
@@ -34,11 +37,14 @@ struct EditRunner: Sendable {
         return response
     }
 
-    private func apply(_ call: Call, _ planner: @escaping ChangeRunner.Planner<Edit>)
+    private func apply(
+        _ call: Call, _ purpose: Purpose, _ planner: @escaping ChangeRunner.Planner<Edit>
+    )
         async throws(Problem) -> HTTPResponse
     {
         let done = try await runner.run(
-            call, as: call.caller.restoring, on: .editing, retryPolicy: .untilDeadline,
+            call, as: call.caller.restoring.stating(purpose), on: .editing,
+            retryPolicy: .untilDeadline,
             planner: planner
         ) { edit, _ throws(Problem) in
             try call.reserveAnswer(

@@ -38,7 +38,7 @@ struct DocumentWrites: Sendable {
             mustBeMissing: condition.ifNoneMatch != nil,
             isDryRun: isDryRun, mayDelete: mayDelete, statesExact: values != nil,
             render: cache.rendering)
-        return editor.answer(call, isDryRun: isDryRun, change.plan)
+        return editor.answer(call, for: .apply, isDryRun: isDryRun, change.plan)
     }
 
     private static func acl(_ call: Call) throws(Problem) -> [ACL]? {

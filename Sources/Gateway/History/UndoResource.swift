@@ -46,7 +46,7 @@ struct UndoResource: Sendable {
                         Problem(.cannotUndo, "The replaced values do not fit into one transaction.")
                     )
                 }
-                return editor.answer(call, isDryRun: isDryRun, reversal.plan)
+                return editor.answer(call, for: .undo, isDryRun: isDryRun, reversal.plan)
             }
         }
     }

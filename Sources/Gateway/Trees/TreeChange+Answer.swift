@@ -11,6 +11,7 @@ extension TreeChange {
     /// Makes the change. A dry run only answers with the differences.
     func answer(_ call: Call, _ runner: ChangeRunner) async throws(Problem) -> HTTPResponse {
         let caller = (call.credentials.role == .admin ? call.administrator : call.caller).restoring
+            .stating(moment == nil ? .import : .rollback)
         if isDryRun {
             let plan = try await runner.preview(call, as: caller, on: .comparing, compare)
             return call.json(

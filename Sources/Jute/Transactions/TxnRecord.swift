@@ -9,11 +9,17 @@ package struct TxnRecord: Equatable, Sendable {
     /// The stored form of a `Attribution`. It follows the digest, where ZooKeeper stops
     /// reading.
     package let author: String?
+    /// It follows the author, where 0.8 stops reading.
+    package let purpose: Purpose?
     /// The bytes of the transaction, as in a log record and in a PROPOSAL.
     package let payload: [UInt8]
 
-    package init(header: TxnHeader, txn: Txn, digest: TxnDigest?, author: String? = nil) {
+    package init(
+        header: TxnHeader, txn: Txn, digest: TxnDigest?, author: String? = nil,
+        purpose: Purpose? = nil
+    ) {
         self.author = digest == nil ? nil : author
+        self.purpose = digest == nil ? nil : purpose
         self.header = header
         self.txn = txn
         self.digest = digest
@@ -27,6 +33,10 @@ package struct TxnRecord: Equatable, Sendable {
             writer.write(int: Self.authorMark)
             writer.write(string: author)
         }
+        if let purpose = self.purpose {
+            writer.write(int: Self.purposeMark)
+            writer.write(int: purpose.rawValue)
+        }
         payload = writer.bytes
     }
 
@@ -36,12 +46,16 @@ package struct TxnRecord: Equatable, Sendable {
         header = try TxnHeader(from: &reader)
         txn = try Txn(type: header.type, from: &reader)
         digest = reader.remaining >= TxnDigest.size ? try TxnDigest(from: &reader) : nil
-        let mark = digest != nil && reader.remaining >= 8 ? try reader.readInt() : 0
+        var mark = digest != nil && reader.remaining >= 8 ? try reader.readInt() : 0
         author = mark == Self.authorMark ? try reader.readString() : nil
+        if mark == Self.authorMark { mark = reader.remaining >= 8 ? try reader.readInt() : 0 }
+        purpose = mark == Self.purposeMark ? Purpose(rawValue: try reader.readInt()) : nil
     }
 
     /// `AVau` in ASCII.
     private static var authorMark: Int32 { 0x4156_6175 }
+    /// `AVpu` in ASCII.
+    private static var purposeMark: Int32 { 0x4156_7075 }
 
     /// Whether this is a multi that has failed. ZooKeeper servers have two forms of such a
     /// transaction, so its bytes cannot be compared.

@@ -104,8 +104,9 @@ final class Leadership {
 
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
         guard let zxid = consensus.peer.zxidOfNextProposal(now: now) else { return false }
-        // The first transaction of an epoch cannot have an author.
-        if zxid.counter == 1, input.identities.attribution != nil {
+        // The first transaction of an epoch cannot have an author or a purpose.
+        if zxid.counter == 1, input.identities.attribution != nil || input.identities.purpose != nil
+        {
             proposeInternally(.multi([]), now)
             return prepare(input, now)
         }

@@ -133,12 +133,16 @@ package struct RequestPreparer: Sendable {
             time: request.time, type: txn.type)
         // Members compare the bytes of each epoch's first transaction, and ZooKeeper passes on no
         // author.
-        let attribution = request.zxid.counter > 1 ? request.input.identities.attribution : nil
-        let record = TxnRecord(header: header, txn: txn, digest: digest, author: attribution)
-        if attribution == nil || record.payload.count <= juteMaximumLength + extraBytes {
+        let identities = request.zxid.counter > 1 ? request.input.identities : []
+        let (attribution, purpose) = (identities.attribution, identities.purpose)
+        let record = TxnRecord(
+            header: header, txn: txn, digest: digest, author: attribution, purpose: purpose)
+        if attribution == nil && purpose == nil
+            || record.payload.count <= juteMaximumLength + extraBytes
+        {
             return record
         }
-        // A message must not make a write too large.
+        // A message or a purpose must not make a write too large.
         return TxnRecord(
             header: header, txn: txn, digest: digest, author: request.input.identities.author)
     }
