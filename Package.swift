@@ -175,7 +175,7 @@ let package = Package(
         // Whether the ensemble is healthy, and what an operator should do.
         .target(
             name: "Monitoring",
-            dependencies: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab"],
+            dependencies: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab", "ZnodeTree"],
             swiftSettings: strict),
 
         // MARK: The program.
@@ -372,6 +372,7 @@ let package = Package(
             name: "MonitoringTests",
             dependencies: [
                 "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore", "Zab",
+                "ZnodeTree",
             ],
             swiftSettings: strict),
         // For tests with certificates.

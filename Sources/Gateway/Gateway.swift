@@ -75,6 +75,7 @@ package final class Gateway: HTTPHandler {
     package func start() {
         tasks.start(pause: SharedTimer.period, of: self) {
             $0.handlers.cluster.watch.checkForClusterChange()
+            $0.handlers.cluster.watch.past.saveIfDue()
             $0.freshness.endWaitsIfCutOff()
             $0.context.access.checkExpiryAndRights()
             $0.context.issuedTokens.checkExpiryAndKeys()
@@ -87,14 +88,15 @@ package final class Gateway: HTTPHandler {
             $0.context.clientCounts.sample(now: $0.node.wallClock)
             $0.context.clientWatch.refreshNotices()
         }
-        tasks.start(pause: SharedTimer.period, of: handlers.cluster.watch) {
-            await $0.completeTimeline()
+        tasks.start(pause: SharedTimer.period, of: handlers.cluster.watch.past) {
+            await $0.complete()
         }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.confirmStateIfOld() }
     }
 
     package func stop() async {
         await tasks.stop()
+        handlers.cluster.watch.past.saveAtStop()
         await context.issuedTokens.keys.stop()
         auditor.audit.flush()
     }

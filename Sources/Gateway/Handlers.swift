@@ -54,7 +54,10 @@ struct Handlers: Sendable {
         // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
         let downloads = ConcurrencyLimit(32, else: "Too many exports and snapshots are being sent.")
         let watch = ClusterStateProvider(
-            context: context, members: members, gate: admission.gate, metrics: counts)
+            context: context, members: members, gate: admission.gate, metrics: counts,
+            past: TimelineKeeper(
+                node: node, members: members, directory: options.cluster.dataDirectory, disk: disk,
+                logger: logger))
         let runner = ChangeRunner(
             node: node, queues: responder.queues, metrics: counts,
             maxTreeBytes: ProcessMemory(on: disk).plan.treeBytes)

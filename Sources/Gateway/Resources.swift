@@ -193,10 +193,12 @@ extension Resource {
         ),
         Resource(
             "/v1/cluster", metric: "cluster",
-            .get({ $0.cluster.readCluster }, parameters: ["wait"], traits: .waits)),
+            .get(
+                { $0.cluster.readCluster }, parameters: ["wait"], traits: [.waits, .tellsCondition])
+        ),
         Resource(
             "/v1/cluster/timeline", metric: "timeline",
-            .get({ $0.cluster.readTimeline }, traits: .forMembers)),
+            .get({ $0.cluster.readTimeline }, parameters: ["since", "until"], traits: .forMembers)),
         Resource(
             "/v1/cluster/members", metric: "members",
             .get(

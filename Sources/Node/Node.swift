@@ -1,6 +1,7 @@
 package import History
 package import Jute
 package import Logging
+package import Monitoring
 import NIOCore
 import NIOPosix
 package import NodeCore
@@ -299,6 +300,8 @@ package final class Node: NodeInterface {
     package static var wallClock: Int64 { WallClock.now.milliseconds }
 
     package func end(of session: SessionID) -> SessionEnd? { shared.endedSessions[session] }
+
+    package func takeChangeMarks() -> [ChangeMark] { shared.changeMarks.take() }
 
     package func setMembersWithFullDisks(full: Set<PeerID>) {
         shared.post { core in core.setMembersWithFullDisks(full: full) }

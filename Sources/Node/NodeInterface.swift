@@ -1,5 +1,6 @@
 package import History
 package import Jute
+package import Monitoring
 package import NodeCore
 package import Replica
 
@@ -46,6 +47,8 @@ package protocol NodeInterface: AnyObject, Sendable {
     func setMembersWithFullDisks(full: Set<PeerID>)
     /// How a session ended; nil if this node does not know.
     func end(of session: SessionID) -> SessionEnd?
+    /// The marks of the transactions that were applied since the last call.
+    func takeChangeMarks() -> [ChangeMark]
     func keepAlive(
         _ session: SessionID, timeout: Duration, complete: @escaping @Sendable (Bool?) -> Void)
 }

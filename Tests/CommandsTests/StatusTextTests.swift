@@ -24,8 +24,23 @@ import Testing
             ),
         ] as [(String, String?)])
     func `the last hour has one line, or none`(timeline: String, wanted: String?) throws {
-        let line = try StatusText.lastHour(of: json(timeline)) { "<\($0)>" }
-        #expect(line == wanted.map { "In the last hour: \($0)." })
+        let lines = try StatusText.past(of: json(timeline)) { "<\($0)>" }
+        #expect(lines == (wanted.map { ["In the last hour: \($0)."] } ?? []))
+    }
+
+    @Test func `the morning after tells the night's outage and the latest change of each kind`()
+        throws
+    {
+        let timeline = #"""
+            {"now":9000000,"outages":[{"from":7,"to":9,"durationMs":43000,"blackout":true}],
+            "elections":[{"time":8,"count":590}],"changes":[{"time":1,"kind":"deletion","zxid":"a"},
+            {"time":2,"kind":"apply","zxid":"b"},{"time":3,"kind":"apply","zxid":"c"}]}
+            """#
+        let wanted = [
+            "In the last day: 1 outage (up to 43 s, from <7>), 590 elections.",
+            "Latest changes: apply at <3> (c), deletion at <1> (a).",
+        ]
+        #expect(try StatusText.past(of: json(timeline)) { "<\($0)>" } == wanted)
     }
 
     @Test(

@@ -26,9 +26,11 @@ struct StatusCommand: AdministrativeCommand {
         let cluster = try answer.json()
         if format.json {
             output(json: cluster)
+        } else if cluster["unchecked"] != nil {
+            for line in StatusText.advice(of: cluster).dropFirst() { output(line: line) }
         } else {
             show(
-                cluster, lastHour: await lastHour(client),
+                cluster, past: await past(client),
                 seenBy: answer.header("Aviary-Node") ?? "?")
         }
         reportMissingMembers(of: cluster, client)
@@ -78,21 +80,19 @@ struct StatusCommand: AdministrativeCommand {
         return found
     }
 
-    /// The line about the last hour. Nil if there is nothing to say.
-    private func lastHour(_ client: EnsembleClient) async
-        -> String?
-    {
+    /// The lines about the last day.
+    private func past(_ client: EnsembleClient) async -> [String] {
         do {
-            let request = Request(.GET, "/v1/cluster/timeline")
+            let request = Request(.GET, "/v1/cluster/timeline", nil, ["since": "1d"])
             let timeline = try await client.send(request, within: .zero).json()
-            return StatusText.lastHour(of: timeline) { TimeText.local($0, "%H:%M:%S") }
+            return StatusText.past(of: timeline) { TimeText.local($0, "%H:%M:%S") }
         } catch {
-            printNotice("the last hour is not shown: \(error)")
-            return nil
+            printNotice("the last day is not shown: \(error)")
+            return []
         }
     }
 
-    private func show(_ cluster: JSONValue, lastHour: String?, seenBy node: String) {
+    private func show(_ cluster: JSONValue, past: [String], seenBy node: String) {
         let summary = StatusText.summary(of: cluster)
         output(line: "\(summary) \(cluster[cell: "znodes"]) znodes. As seen by node \(node):\n")
         let head = [
@@ -116,7 +116,8 @@ struct StatusCommand: AdministrativeCommand {
         if cluster["id"]?.string != nil {
             output(line: "\nEnsemble: \(cluster[cell: "id"]).\(backup)")
         }
-        if let lastHour { output(line: (cluster["id"]?.string == nil ? "\n" : "") + lastHour) }
+        if !past.isEmpty, cluster["id"]?.string == nil { output(line: "") }
+        for line in past { output(line: line) }
         for line in StatusText.advice(of: cluster) { output(line: line) }
     }
 }

@@ -36,16 +36,43 @@ enum StatusText {
         return "\(max(0, answered - failed)) (\(failed) failed)"
     }
 
-    /// The line about the outages and elections of a timeline; nil if it has none.
-    static func lastHour(of timeline: JSONValue, clock: (Int64) -> String) -> String? {
-        let outages = timeline[all: "outages"]
-        let elections = timeline[all: "elections"].count
+    /// What the timeline of a day has: outages and elections, and people's latest changes.
+    static func past(of timeline: JSONValue, clock: (Int64) -> String) -> [String] {
+        let hourAgo = (timeline["now"]?.integer ?? 0) - 3_600_000
+        let hour = troubles(in: timeline, since: hourAgo, clock: clock)
+        let day = troubles(in: timeline, since: .min, clock: clock)
+        let names = ["message": "write with a message", "members": "change of the members"]
+        // A frequent kind must not hide the others.
+        var seen: Set<String> = []
+        let changes = timeline[all: "changes"].reversed().filter {
+            seen.insert($0[cell: "kind"]).inserted
+        }
+        .prefix(4).map { change in
+            let kind = change[cell: "kind"]
+            return
+                "\(names[kind] ?? kind) at \(clock(change["time"]?.integer ?? 0)) (\(change[cell: "zxid"]))"
+        }
+        return [
+            hour.map { "In the last hour: \($0)." },
+            day == hour ? nil : day.map { "In the last day: \($0)." },
+            changes.isEmpty ? nil : "Latest changes: \(changes.joined(separator: ", ")).",
+        ].compactMap(\.self)
+    }
+
+    /// Nil if there were no outages and no elections.
+    private static func troubles(in timeline: JSONValue, since: Int64, clock: (Int64) -> String)
+        -> String?
+    {
+        let outages = timeline[all: "outages"].filter { $0["to"]?.integer ?? .max >= since }
+        let elections = timeline[all: "elections"].filter { $0["time"]?.integer ?? .max >= since }
+            .reduce(0) { $0 + Int(Int32(clamping: $1["count"]?.integer ?? 1)) }
         var parts: [String] = []
         let lengths = outages.map { (outage: $0, milliseconds: $0["durationMs"]?.integer ?? 0) }
         if let (outage, milliseconds) = lengths.max(by: { $0.milliseconds < $1.milliseconds }) {
             let hasUnknownStart = timeline[all: "unknown"].contains { $0["to"] == outage["from"] }
+            let bound = outage["blackout"] != nil ? "up to " : hasUnknownStart ? "at least " : ""
             let length =
-                "\(hasUnknownStart ? "at least " : "")\(max(1, (milliseconds / 500 + 1) / 2)) s"
+                "\(bound)\(max(1, (milliseconds / 500 + 1) / 2)) s"
             let start = clock(outage["from"]?.integer ?? 0)
             let details =
                 outage["to"] == .null
@@ -55,7 +82,7 @@ enum StatusText {
             )
         }
         if elections > 0 { parts.append(counted(elections, "election")) }
-        return parts.isEmpty ? nil : "In the last hour: \(parts.joined(separator: ", "))."
+        return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
 
     /// The advice and the notices. Problems with one remedy stand together, above that remedy.

@@ -10,6 +10,7 @@ import PeerTransport
 import Replica
 import Storage
 import Synchronization
+import Text
 import Zab
 import ZnodeTree
 
@@ -36,12 +37,27 @@ struct ClusterResource: Sendable {
     }
 
     /// `GET /v1/cluster/timeline`.
-    func readTimeline(_ call: Call) -> Reply {
-        .queue(.reading) { () throws(Problem) in
+    func readTimeline(_ call: Call) throws(Problem) -> Reply {
+        let isMember = call.credentials.areOfMember
+        let since = try time("since", call) ?? (isMember ? 0 : nil)
+        let until = try time("until", call)
+        return .queue(.reading) { () throws(Problem) in
             .now(
                 call.json(zxid: node.servedZxid) {
-                    watch.timeline.write(to: &$0, now: node.wallClock)
+                    watch.past.timeline.write(
+                        to: &$0, now: node.wallClock, since: since, until: until,
+                        detail: isMember ? .whole : .reduced)
                 })
+        }
+    }
+
+    private func time(_ name: String, _ call: Call) throws(Problem) -> Int64? {
+        switch try call.query.zxidOrTime(name, now: node.wallClock) {
+        case nil: return nil
+        case .milliseconds(let time): return time
+        case .zxid:
+            throw Problem(
+                .badParameter, "The parameter \(name) must be a time or an age, such as 1d.")
         }
     }
 

@@ -18,7 +18,7 @@ final class ClusterStateProvider: Sendable {
     private let gate: OriginCheck
     private let metrics: RequestMetrics
     let meter: ProcessMeter
-    private let past: Mutex<Timeline>
+    let past: TimelineKeeper
     private let keyRetention: Mutex<KeyRetention> = Mutex(KeyRetention())
     /// The newest result of `clusterState`, for `recentClusterState`.
     private let lastClusterState = Mutex<ClusterState?>(nil)
@@ -29,7 +29,9 @@ final class ClusterStateProvider: Sendable {
     static let clusterWaits = "cluster"
 
     init(
-        context: GatewayContext, members: ClusterMonitor, gate: OriginCheck, metrics: RequestMetrics
+        context: GatewayContext, members: ClusterMonitor, gate: OriginCheck,
+        metrics: RequestMetrics,
+        past: TimelineKeeper
     ) {
         self.context = context
         node = context.node
@@ -37,25 +39,8 @@ final class ClusterStateProvider: Sendable {
         self.members = members
         self.gate = gate
         self.metrics = metrics
-        past = Mutex(Timeline(of: context.node.id))
+        self.past = past
         meter = ProcessMeter(context, members)
-    }
-
-    var timeline: Timeline { past.withLock { $0 } }
-
-    /// Asks another member for the time that this node has missed, if that is due.
-    func completeTimeline() async {
-        guard past.withLock({ $0.isDueToAsk(at: node.wallClock) }) else { return }
-        // The member that has run longest knows most.
-        let uptimes = members.provenReports.mapValues { $0.process?.uptimeMs ?? 0 }
-        guard !uptimes.isEmpty else { return }
-        past.withLock { $0.noteAsked(at: node.wallClock) }
-        for (id, _) in uptimes.sorted(by: { $0.value > $1.value }) {
-            let answer = await members.queryMember(id, "/v1/cluster/timeline")
-            guard past.withLock({ $0.merge(answer, at: node.wallClock) }) == .incomplete else {
-                break
-            }
-        }
     }
 
     /// The state of the cluster now.
@@ -211,7 +196,7 @@ final class ClusterStateProvider: Sendable {
         members.updateHealth()
         updateKeyRules()
         let state = clusterState()
-        past.withLock { $0.record(state.view, at: node.wallClock) }
+        past.record(state.view)
         gate.note(members: state.view.members)
         context.ensembleHeaders.note(members: state.view.members)
         gate.note(hosts: node.status.membership.servers.map(\.host))

@@ -7,23 +7,42 @@ import Zab
 /// A node notices a failure up to `syncLimit` ticks late. So a failure begins when its member was last
 /// heard, and an outage when the leader and a quorum were.
 struct Availability: Sendable {
-    enum Service: Equatable, Sendable {
+    enum Service: TrackValue {
         case served
         /// `isCutOff` says that the node has reached no quorum, so the others may have had a leader.
         case outage(isCutOff: Bool)
+        /// An outage that no node has seen, because too few of them were running.
+        case blackout
+
+        init(outage json: JSONValue) {
+            self =
+                json["blackout"] == .bool(true)
+                ? .blackout : .outage(isCutOff: json["cutOff"] == .bool(true))
+        }
+
+        var isFailure: Bool { self != .served }
     }
 
-    enum MemberState: String, Sendable { case leading, following, electing, down, held }
+    enum MemberState: String, TrackValue {
+        case leading, following, electing, down, held
+
+        var isFailure: Bool { self == .down || self == .held }
+    }
 
     /// A shorter election only delays writes, and may fall between two views.
     private static let minOutageMs: Int64 = 500
     /// A member that was heard this recently counts as reachable. Polls are a second apart.
     static let recentMs: Int64 = 2_000
-    /// The lanes of replaced members stay for an hour, but a peer must not be able to add any number.
-    private static let maxLanes: Int = 255
+    /// The lanes of replaced members stay for a week, but a peer must not be able to add any number.
+    static let maxLanes: Int = 255
+    /// The spans of all lanes together, in the file and in an answer for clients.
+    private static let maxSpans: (stored: Int, shown: Int) = (10_000, 1_200)
+    private static let maxShownElections: Int = 1_000
 
     private(set) var service: Track<Service> = Track()
     private(set) var lanes: [PeerID: Track<MemberState>] = [:]
+    /// They are counted apart from the lanes, because a full lane loses its short spans.
+    private var elections: Tally<PeerID> = Tally()
     private var leader: PeerID?
 
     /// Records a view for the time since the last one.
@@ -38,12 +57,21 @@ struct Availability: Sendable {
                 for span in lane.spans(in: heard..<period.lowerBound) {
                     lane.set(.down, during: span.period)
                 }
+                elections.removeAll { $0.detail == member.id && $0.times.lowerBound >= heard }
+            }
+            // A leader that was there when the record began has won no election in it.
+            if state == .leading, let last = lane.spans.last, last.value != .leading,
+                last.period.upperBound == period.lowerBound, !period.isEmpty
+            {
+                elections.add(
+                    .init(times: period.lowerBound...period.lowerBound, detail: member.id))
             }
             lane.set(state, during: period)
             lanes[member.id] = lane
         }
         let horizon = period.upperBound - Timeline.lengthMs
         service.dropSpans(endingBefore: horizon)
+        elections.dropEntries(before: horizon)
         for id in lanes.keys { lanes[id]?.dropSpans(endingBefore: horizon) }
         if lanes.count > view.members.count { lanes = lanes.filter { !$0.value.spans.isEmpty } }
     }
@@ -51,7 +79,7 @@ struct Availability: Sendable {
     private mutating func recordService(_ view: ClusterView, during period: Period) {
         defer { leader = view.leader }
         let last = service.spans.last.flatMap {
-            $0.period.upperBound == period.lowerBound ? $0 : nil
+            $0.period.upperBound == period.lowerBound && $0.value != .blackout ? $0 : nil
         }
         let isInOutage = last.map { $0.value != .served } ?? false
         if view.leader != nil {
@@ -74,10 +102,55 @@ struct Availability: Sendable {
         service.set(.outage(isCutOff: isCutOff), during: start..<period.upperBound)
     }
 
-    /// Forgets the time from `start` on, after the clock was set back.
-    mutating func forget(from start: Int64) {
-        service.set(nil, during: start..<Int64.max)
-        for id in lanes.keys { lanes[id]?.set(nil, during: start..<Int64.max) }
+    mutating func forget(_ period: Period) {
+        service.set(nil, during: period)
+        for id in lanes.keys { lanes[id]?.set(nil, during: period) }
+        elections.removeAll { period ~= $0.times.upperBound }
+    }
+
+    // MARK: Restarts
+
+    /// Begins with the record of an earlier process of this node, which ran until `stop.lowerBound`.
+    mutating func restore(from account: TimelineAccount, of own: PeerID, stop: Period) {
+        service = account.service
+        lanes = account.lanes
+        for election in account.elections { elections.add(election) }
+        // The file is written soon after each change, so nothing has changed since.
+        let rest = min(account.end, stop.lowerBound)..<stop.lowerBound
+        if let last = service.spans.last, last.period.upperBound == rest.lowerBound {
+            service.set(last.value, during: rest)
+        }
+        for (id, lane) in lanes where lane.spans.last?.period.upperBound == rest.lowerBound {
+            lanes[id]?.set(lane.spans.last?.value, during: rest)
+        }
+        forget(stop.lowerBound..<Int64.max)
+        lanes[own, default: Track()].set(.down, during: stop)
+    }
+
+    /// Turns unknown times into outages, if the members that were down then leave no quorum.
+    mutating func inferBlackouts(of quorum: QuorumVerifier, before end: Int64) {
+        for gap in service.gaps(in: end - Timeline.lengthMs..<end) {
+            let stops = lanes.mapValues { $0.spans(in: gap).filter { $0.value == .down } }
+            let edges = Set(
+                stops.values.joined().flatMap { [$0.period.lowerBound, $0.period.upperBound] }
+            )
+            .sorted()
+            for (from, to) in zip(edges, edges.dropFirst()) {
+                let running = Set(quorum.voters).filter { id in
+                    stops[id]?.contains { $0.period ~= from } != true
+                }
+                if !quorum.isQuorum(running) { service.set(.blackout, during: from..<to) }
+            }
+        }
+        // The election that ends a blackout is over before the views of the started nodes count.
+        for (before, after) in zip(service.spans, service.spans.dropFirst())
+        where before.value == .blackout {
+            let gap = before.period.upperBound..<after.period.lowerBound
+            guard gap.count <= Timeline.maxSettlingMs + Timeline.settlingMs else { continue }
+            let led = gap.upperBound - (after.value == .served ? Timeline.settlingMs : 0)
+            service.set(.served, during: gap)
+            service.set(.blackout, during: gap.lowerBound..<max(gap.lowerBound, led))
+        }
     }
 
     // MARK: Other members
@@ -91,64 +164,70 @@ struct Availability: Sendable {
             service.gaps(in: window).flatMap(account.service.spans)
             + doubtful.map(\.period).flatMap(account.service.spans)
             .filter { $0.value == .served && $0.period.count > Self.recentMs }
-        for span in taken {
-            service.set(span.value, during: span.period)
-            for (id, lane) in account.lanes where lanes[id] != nil || lanes.count < Self.maxLanes {
-                for piece in lane.spans(in: span.period) {
-                    lanes[id, default: Track()].set(piece.value, during: piece.period)
-                }
+        for span in taken { service.set(span.value, during: span.period) }
+        let periods = taken.map(\.period)
+        // A member knows that it was down, also if nobody was there to see it.
+        let unseen =
+            service.gaps(in: window) + doubtful.filter { $0.value == .blackout }.map(\.period)
+        for (id, lane) in account.lanes where lanes[id] != nil || lanes.count < Self.maxLanes {
+            let missing = unseen.flatMap { lanes[id]?.gaps(in: $0) ?? [$0] }
+            for piece in (periods + missing).flatMap(lane.spans) {
+                lanes[id, default: Track()].set(piece.value, during: piece.period)
             }
         }
-        return taken.map(\.period)
+        func isTaken(_ election: Tally<PeerID>.Entry) -> Bool {
+            periods.contains { $0 ~= election.times.upperBound }
+        }
+        elections.removeAll(where: isTaken)
+        for election in account.elections where isTaken(election) { elections.add(election) }
+        return periods
     }
 
     // MARK: JSON
 
     /// Neighbouring outages are one, even if different members have seen them.
-    var outages: [(period: Period, isCutOff: Bool)] {
-        var found: [(period: Period, isCutOff: Bool)] = []
-        for span in service.spans {
-            guard case .outage(let isCutOff) = span.value else { continue }
-            if let last = found.last, last.period.upperBound == span.period.lowerBound {
-                found[found.count - 1] =
-                    (last.period.lowerBound..<span.period.upperBound, last.isCutOff || isCutOff)
-            } else {
-                found.append((span.period, isCutOff))
+    private var outages: [Track<Service>.Span] {
+        service.spans.filter(\.value.isFailure).reduce(into: []) { found, span in
+            guard let last = found.last, last.period.upperBound == span.period.lowerBound else {
+                return found.append(span)
             }
+            let values = [last.value, span.value]
+            found[found.count - 1] = .init(
+                period: last.period.lowerBound..<span.period.upperBound,
+                value: values.contains(.blackout)
+                    ? .blackout : .outage(isCutOff: values.contains(.outage(isCutOff: true))))
         }
-        return found
-    }
-
-    /// A leader that was there when the record began has won no election in it.
-    var elections: [(time: Int64, leader: PeerID)] {
-        lanes.flatMap { id, lane in
-            zip(lane.spans, lane.spans.dropFirst()).filter { before, span in
-                span.value == .leading && before.period.upperBound == span.period.lowerBound
-            }.map { (time: $1.period.lowerBound, leader: id) }
-        }.sorted { ($0.time, $0.leader) < ($1.time, $1.leader) }
     }
 
     /// `end` is the time of the last record.
-    func write(to json: inout JSONWriter, end: Int64) {
-        json.objects("outages", elements: outages) { json, outage in
+    func write(to json: inout JSONWriter, _ period: Period, end: Int64, detail: Timeline.Detail) {
+        json.objects("outages", elements: outages.filter { $0.period.overlaps(period) }) {
+            json, outage in
             json.member("from", outage.period.lowerBound)
             json.member("to", outage.period.upperBound == end ? nil : outage.period.upperBound)
             json.member("durationMs", outage.period.count)
-            json.member("cutOff", outage.isCutOff)
+            json.member("cutOff", outage.value == .outage(isCutOff: true))
+            if outage.value == .blackout { json.member("blackout", true) }
         }
-        json.objects("elections", elements: elections) { json, election in
-            json.member("time", election.time)
-            json.member("leader", election.leader)
+        var elections = elections.excerpt(period)
+        if detail == .reduced { elections.merge(to: Self.maxShownElections) }
+        json.objects("elections", elements: elections.entries) { json, election in
+            election.writeTimes(to: &json)
+            json.member("leader", election.detail)
         }
-        json.objects("lanes", elements: lanes.sorted { $0.key < $1.key }) { json, lane in
+        let shown = lanes.mapValues { $0.excerpt(period) }.filter { !$0.value.spans.isEmpty }
+        let maxSpans = detail == .whole ? Self.maxSpans.stored : Self.maxSpans.shown
+        json.objects("lanes", elements: shown.sorted { $0.key < $1.key }) { json, lane in
+            var track = lane.value
+            track.coarsen(to: maxSpans / shown.count)
             json.member("member", lane.key)
-            json.objects("spans", elements: lane.value.spans) { json, span in
+            json.objects("spans", elements: track.spans) { json, span in
                 json.member("from", span.period.lowerBound)
                 json.member("to", span.period.upperBound)
                 json.member("state", span.value.rawValue)
             }
         }
-        json.objects("unknown", elements: service.gaps(in: end - Timeline.lengthMs..<end)) {
+        json.objects("unknown", elements: service.gaps(in: period.clamped(to: .min..<end))) {
             json, gap in
             json.member("from", gap.lowerBound)
             json.member("to", gap.upperBound)

@@ -1,10 +1,10 @@
 import JSON
 
-/// The ensemble's load in each five seconds of the last hour.
+/// The ensemble's load. Older samples cover longer intervals.
 struct LoadSamples: Sendable {
     /// The views of one interval. Rates are summed, and the rest is the highest value.
     private struct Sample {
-        let time: Int64
+        var time: Int64
         var views: Int64 = 0
         var reads: Int64 = 0
         var writes: Int64 = 0
@@ -18,14 +18,14 @@ struct LoadSamples: Sendable {
 
         init(time: Int64) { self.time = time }
 
-        /// Reads what `write` has written.
-        init(_ json: JSONValue, time: Int64) {
+        /// Reads what `write` has written for an interval.
+        init(_ json: JSONValue, time: Int64, intervalMs: Int64) {
             self.time = time
-            views = 1
-            reads = bounded(json["readsPerSecond"]?.integer)
-            writes = bounded(json["writesPerSecond"]?.integer)
-            failedReads = bounded(json["failedReadsPerSecond"]?.integer)
-            failedWrites = bounded(json["failedWritesPerSecond"]?.integer)
+            views = intervalMs / 250
+            reads = views * bounded(json["readsPerSecond"]?.integer)
+            writes = views * bounded(json["writesPerSecond"]?.integer)
+            failedReads = views * bounded(json["failedReadsPerSecond"]?.integer)
+            failedWrites = views * bounded(json["failedWritesPerSecond"]?.integer)
             waiting = bounded(json["waiting"]?.integer)
             sessions = bounded(json["sessions"]?.integer)
             p50Us = json["p50Us"]?.integer
@@ -53,6 +53,19 @@ struct LoadSamples: Sendable {
             }
         }
 
+        mutating func add(_ other: Sample) {
+            views += other.views
+            reads += other.reads
+            writes += other.writes
+            failedReads += other.failedReads
+            failedWrites += other.failedWrites
+            waiting = max(waiting, other.waiting)
+            sessions = max(sessions, other.sessions)
+            p50Us = [p50Us, other.p50Us].compactMap(\.self).max()
+            p99Us = [p99Us, other.p99Us].compactMap(\.self).max()
+            diskPercent = [diskPercent, other.diskPercent].compactMap(\.self).max()
+        }
+
         func write(to json: inout JSONWriter) {
             func mean(_ sum: Int64) -> Int64 { (sum + views - 1) / views }
             json.member("time", time)
@@ -68,18 +81,45 @@ struct LoadSamples: Sendable {
         }
     }
 
-    private static let intervalMs: Int64 = 5_000
-    /// Sorted by time, which is a multiple of the interval.
+    /// The length of a sample of this age. Each length is a multiple of the shorter ones.
+    static func intervalMs(atAge age: Int64) -> Int64 {
+        // A request for the last hour or day begins a moment before it arrives.
+        let age = age - 60_000
+        return age <= Timeline.hourMs ? 5_000 : age <= 24 * Timeline.hourMs ? 150_000 : 900_000
+    }
+
+    /// Sorted by time, which is a multiple of the sample's interval.
     private var samples: [Sample] = []
 
     mutating func record(_ view: ClusterView, at time: Int64) {
-        let start = time - time % Self.intervalMs
-        if samples.last?.time != start {
+        let start = time - time % Self.intervalMs(atAge: 0)
+        if let last = samples.last?.time, last != start {
             // The clock may have been set back.
-            samples.removeAll { $0.time >= start || $0.time <= start - Timeline.lengthMs }
-            samples.append(Sample(time: start))
+            samples.removeLast(samples.reversed().prefix { $0.time >= start }.count)
+            if last / 60_000 != start / 60_000 { coarsen(now: time) }
         }
+        if samples.last?.time != start { samples.append(Sample(time: start)) }
         samples[samples.count - 1].add(view)
+    }
+
+    private mutating func coarsen(now: Int64) {
+        samples = Self.merged(samples.drop { $0.time < now - Timeline.lengthMs }) {
+            Self.intervalMs(atAge: now - $0)
+        }
+    }
+
+    private static func merged(_ samples: ArraySlice<Sample>, intervalMs: (_ time: Int64) -> Int64)
+        -> [Sample]
+    {
+        samples.reduce(into: []) { merged, sample in
+            var sample = sample
+            sample.time -= sample.time % intervalMs(sample.time)
+            if let last = merged.last, last.time >= sample.time {
+                merged[merged.count - 1].add(sample)
+            } else {
+                merged.append(sample)
+            }
+        }
     }
 
     /// Takes another member's samples of some periods, in place of its own.
@@ -88,14 +128,26 @@ struct LoadSamples: Sendable {
         for json in account.samples {
             guard let time = account.time(json["time"]), periods.contains(where: { $0 ~= time })
             else { continue }
-            let start = time - time % Self.intervalMs
-            byTime[start] = Sample(json, time: start)
+            let intervalMs = Self.intervalMs(atAge: account.now - time)
+            let start = time - time % intervalMs
+            byTime[start] = Sample(json, time: start, intervalMs: intervalMs)
         }
         samples = byTime.values.sorted { $0.time < $1.time }
     }
 
-    func write(to json: inout JSONWriter) {
-        json.objects("samples", elements: samples) { $1.write(to: &$0) }
+    /// For clients, all samples get the length of the oldest one.
+    func write(to json: inout JSONWriter, _ period: Period, now: Int64, detail: Timeline.Detail) {
+        // A young ensemble keeps its short samples in any period.
+        let start = max(period.lowerBound, samples.first?.time ?? now)
+        let intervalMs = Self.intervalMs(atAge: now - start)
+        let shown = samples.drop { $0.time < start - start % intervalMs }.prefix {
+            $0.time < period.upperBound
+        }
+        json.member("sampleMs", intervalMs)
+        json.objects(
+            "samples",
+            elements: detail == .whole ? Array(shown) : Self.merged(shown) { _ in intervalMs }
+        ) { $1.write(to: &$0) }
     }
 }
 

@@ -1,51 +1,58 @@
 import JSON
 import Jute
 
-/// The timeline of another member, with its times by this node's clock.
+/// The timeline of another member, or that of this node's file, with its times by this node's clock.
 struct TimelineAccount {
     private(set) var service: Track<Availability.Service> = Track()
     private(set) var lanes: [PeerID: Track<Availability.MemberState>] = [:]
+    private(set) var elections: [Tally<PeerID>.Entry] = []
     let samples: [JSONValue]
     let incidents: [JSONValue]
+    let changes: [JSONValue]
+    /// When the account was written, and when its record ends.
+    let now: Int64
+    let end: Int64
     /// By how much the member's clock is behind.
     private let offset: Int64
 
     /// No clock shows a later time, and no sum of two such times overflows.
-    private static let maxTime: Int64 = 1 << 50
+    static let possibleTimes: ClosedRange<Int64> = 0...1 << 50
     /// A smaller difference of the clocks may be the time that the answer has taken.
     private static let minOffsetMs: Int64 = 1_000
 
-    /// Nil for a refusal.
-    init?(_ json: JSONValue, receivedAt now: Int64) {
-        guard let theirs = json["now"]?.integer, (0...Self.maxTime).contains(theirs) else {
-            return nil
-        }
-        offset = abs(now - theirs) < Self.minOffsetMs ? 0 : now - theirs
+    /// Nil for a refusal. `receivedAt` is nil for the file.
+    init?(_ json: JSONValue, receivedAt: Int64?) {
+        guard let theirs = json["now"]?.integer, Self.possibleTimes ~= theirs else { return nil }
+        let difference = (receivedAt ?? theirs) - theirs
+        let offset = abs(difference) < Self.minOffsetMs ? 0 : difference
+        self.offset = offset
+        now = theirs + offset
         samples = json["samples"]?.array ?? []
         incidents = json["incidents"]?.array ?? []
+        changes = json["changes"]?.array ?? []
         // The member's record ends a moment before its answer.
         let spans = (json["lanes"]?.array ?? []).compactMap { $0["spans"]?.array?.last }
         let ends = (spans + (json["unknown"]?.array ?? []).suffix(1)).compactMap {
             $0["to"]?.integer
         }
         let end = min(theirs, max(0, ends.max() ?? 0)) + offset
+        self.end = end
         func periods(_ list: JSONValue?) -> [(period: Period, json: JSONValue)] {
-            (list?.array ?? []).suffix(Track<Bool>.maxSpans).compactMap { each in
-                let to = time(each["to"]) ?? end
+            (list?.array ?? []).suffix(Track<Availability.Service>.maxSpans).compactMap { each in
+                let to = min(time(each["to"]) ?? end, end)
                 guard let from = time(each["from"]), from < to else { return nil }
                 return (from..<to, each)
             }
         }
         var service = Track<Availability.Service>()
-        service.set(.served, during: end - Timeline.lengthMs..<end)
+        // A member of 0.8 tells the last hour, and has no `from`.
+        service.set(.served, during: min(end, time(json["from"]) ?? end - Timeline.hourMs)..<end)
+        for (period, _) in periods(json["unknown"]) { service.set(nil, during: period) }
         for (period, outage) in periods(json["outages"]) {
-            service.set(.outage(isCutOff: outage["cutOff"] == .bool(true)), during: period)
-        }
-        for (period, _) in periods(json["unknown"]) {
-            service.set(nil, during: period)
+            service.set(Availability.Service(outage: outage), during: period)
         }
         var lanes: [PeerID: Track<Availability.MemberState>] = [:]
-        for lane in (json["lanes"]?.array ?? []).prefix(255) {
+        for lane in (json["lanes"]?.array ?? []).prefix(Availability.maxLanes) {
             guard let id = lane["member"]?.integer else { continue }
             for (period, span) in periods(lane["spans"]) {
                 let state = span["state"]?.text.flatMap(Availability.MemberState.init(rawValue:))
@@ -54,10 +61,25 @@ struct TimelineAccount {
         }
         self.service = service
         self.lanes = lanes
+        elections = (json["elections"]?.array ?? []).compactMap { election in
+            election["leader"]?.integer.flatMap { Self.entry(election, detail: $0, offset: offset) }
+        }
     }
 
     /// A time of the answer by this node's clock; nil for anything else.
-    func time(_ value: JSONValue?) -> Int64? {
-        value?.integer.flatMap { (0...Self.maxTime).contains($0) ? $0 + offset : nil }
+    func time(_ value: JSONValue?) -> Int64? { Self.time(value, offset: offset) }
+
+    private static func time(_ value: JSONValue?, offset: Int64) -> Int64? {
+        value?.integer.flatMap { possibleTimes ~= $0 ? $0 + offset : nil }
+    }
+
+    /// Reads what `Tally.Entry.writeTimes` has written.
+    static func entry<Detail>(_ json: JSONValue, detail: Detail, offset: Int64) -> Tally<Detail>
+        .Entry?
+    {
+        guard let last = time(json["time"], offset: offset) else { return nil }
+        let count = max(1, Int64(Int32(clamping: json["count"]?.integer ?? 1)))
+        let first = count > 1 ? time(json["firstTime"], offset: offset) ?? last : last
+        return .init(times: min(first, last)...last, count: count, detail: detail)
     }
 }

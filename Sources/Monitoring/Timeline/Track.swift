@@ -1,8 +1,15 @@
+import Jute
+
 /// Milliseconds since 1970, from one moment up to another.
-typealias Period = Range<Int64>
+package typealias Period = Range<Int64>
+
+protocol TrackValue: Equatable, Sendable {
+    /// A full track keeps failures longest, and never makes one longer than it was.
+    var isFailure: Bool { get }
+}
 
 /// A value over time. Nothing is known of the time between two spans.
-struct Track<Value: Equatable & Sendable>: Sendable {
+struct Track<Value: TrackValue>: Sendable {
     struct Span: Equatable, Sendable {
         var period: Period
         let value: Value
@@ -12,7 +19,7 @@ struct Track<Value: Equatable & Sendable>: Sendable {
     private(set) var spans: [Span] = []
 
     /// A member that keeps changing its role must not fill the memory.
-    static var maxSpans: Int { 600 }
+    static var maxSpans: Int { 2_000 }
 
     /// Replaces what is known of a period. Nil makes it unknown.
     mutating func set(_ value: Value?, during period: Period) {
@@ -22,28 +29,65 @@ struct Track<Value: Equatable & Sendable>: Sendable {
             spans[spans.count - 1].period = last.period.lowerBound..<period.upperBound
             return
         }
+        // The spans that overlap or touch the period.
+        let first = spans.partitionIndex { $0.period.upperBound >= period.lowerBound }
+        let end = spans.partitionIndex { $0.period.lowerBound > period.upperBound }
         let pieces =
-            spans(in: .min..<period.lowerBound)
+            Self.parts(of: spans[first..<end], in: .min..<period.lowerBound)
             + (value.map { [Span(period: period, value: $0)] } ?? [])
-            + spans(in: period.upperBound..<Int64.max)
-        spans = []
-        for piece in pieces.suffix(Self.maxSpans) {
-            if let last = spans.last, last.value == piece.value,
+            + Self.parts(of: spans[first..<end], in: period.upperBound..<Int64.max)
+        spans.replaceSubrange(first..<end, with: Self.joined(pieces))
+        if spans.count > Self.maxSpans { coarsen(to: Self.maxSpans * 3 / 4) }
+    }
+
+    private static func joined(_ pieces: [Span]) -> [Span] {
+        pieces.reduce(into: []) { spans, piece in
+            guard let last = spans.last, last.value == piece.value,
                 last.period.upperBound == piece.period.lowerBound
-            {
-                spans[spans.count - 1].period = last.period.lowerBound..<piece.period.upperBound
-            } else {
-                spans.append(piece)
-            }
+            else { return spans.append(piece) }
+            spans[spans.count - 1].period = last.period.lowerBound..<piece.period.upperBound
         }
     }
 
-    /// The parts of the spans that are inside a period.
-    func spans(in period: Period) -> [Span] {
+    private static func parts(of spans: ArraySlice<Span>, in period: Period) -> [Span] {
         spans.filter { $0.period.overlaps(period) }.map {
             Span(period: $0.period.clamped(to: period), value: $0.value)
         }
     }
+
+    /// Gives the time of the spans that are shortest for their age to the spans before them.
+    mutating func coarsen(to count: Int) {
+        guard spans.count > count, let present = spans.last else { return }
+        let weights = spans.dropLast().map { span in
+            let age = Double(present.period.upperBound - span.period.upperBound)
+            return Double(span.period.count) * (span.value.isFailure ? 1_000 : 1) / age.squareRoot()
+        }
+        let dropped = Set(
+            weights.indices.sorted { (weights[$0], $0) < (weights[$1], $1) }
+                .prefix(spans.count - count))
+        var kept: [Span] = []
+        for (index, span) in spans.enumerated() {
+            if !dropped.contains(index) {
+                kept.append(span)
+            } else if let last = kept.last, !last.value.isFailure,
+                last.period.upperBound == span.period.lowerBound
+            {
+                kept[kept.count - 1].period = last.period.lowerBound..<span.period.upperBound
+            }
+        }
+        spans = Self.joined(kept)
+    }
+
+    private func overlapping(_ period: Period) -> ArraySlice<Span> {
+        let first = spans.partitionIndex { $0.period.upperBound > period.lowerBound }
+        return spans[first...].prefix { $0.period.lowerBound < period.upperBound }
+    }
+
+    /// The parts of the spans that are inside a period.
+    func spans(in period: Period) -> [Span] { Self.parts(of: overlapping(period), in: period) }
+
+    /// The spans that reach into a period, each with its whole length.
+    func excerpt(_ period: Period) -> Track { Track(spans: Array(overlapping(period))) }
 
     /// The parts of a period that no span covers.
     func gaps(in period: Period) -> [Period] {

@@ -17,9 +17,11 @@ extension ClusterMonitor {
     }
 
     /// Sends a GET to one member. Without a usable answer, the result is `.null`.
-    package func queryMember(_ id: PeerID, _ target: String) async -> JSONValue {
+    package func queryMember(_ id: PeerID, _ target: String, maxBytes: Int = 2 << 20) async
+        -> JSONValue
+    {
         var request = PeerRequest(target)
-        request.maxBodyBytes = 2 << 20
+        request.maxBodyBytes = maxBytes
         guard let url = addresses[id],
             case .body(let body) = await client.ask(request, of: id, at: url)
         else { return .null }

@@ -122,6 +122,7 @@ final class NodeLoop: NodeHost {
 
     func applied(_ result: TxnResult) {
         shared.endedSessions.applied(result)
+        shared.changeMarks.applied(result)
         shared.waits.applied(result) { core?.continueWork() }
     }
 

@@ -16,6 +16,7 @@ final class NodeShared: NodeThreads {
     let mailbox = Mailbox<NodeThreads.Job>()
     let waits: WaitService
     let endedSessions = EndedSessions()
+    let changeMarks: NewChangeMarks = NewChangeMarks()
     let batchListener = BatchListener()
 
     init(_ eventLoop: any EventLoop, waits: WaitService) {

@@ -3,6 +3,7 @@ import Gateway
 import History
 import Jute
 import Logging
+import Monitoring
 import Simulation
 import Storage
 import Synchronization
@@ -109,6 +110,8 @@ final class ScriptedNode: NodeInterface {
     func setMembersWithFullDisks(full: Set<PeerID>) {}
 
     func end(of session: SessionID) -> SessionEnd? { nil }
+
+    func takeChangeMarks() -> [ChangeMark] { [] }
 
     func keepAlive(
         _ session: SessionID, timeout: Duration, complete: @escaping @Sendable (Bool?) -> Void

@@ -1,5 +1,6 @@
 import History
 import Jute
+import Monitoring
 import Node
 import NodeCore
 import Replica
@@ -34,6 +35,7 @@ extension WrappedNode {
     func touch(_ session: SessionID) { node.touch(session) }
     func setMembersWithFullDisks(full: Set<PeerID>) { node.setMembersWithFullDisks(full: full) }
     func end(of session: SessionID) -> SessionEnd? { node.end(of: session) }
+    func takeChangeMarks() -> [ChangeMark] { node.takeChangeMarks() }
 
     func wait(for zxid: Zxid, timeout: Duration, complete: @escaping SendableReadCompletion) {
         node.wait(for: zxid, timeout: timeout, complete: complete)
