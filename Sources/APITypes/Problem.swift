@@ -24,6 +24,8 @@ package struct Problem: Error, Sendable {
     package var etag: EntityTag?
     /// Set if a token is refused that the ensemble may have added a moment ago.
     package var isOfNewToken: Bool = false
+    /// Set if the node cannot tell whether a token is valid, because it has no leader.
+    package var isOfUncheckedToken: Bool = false
     /// The name of a token that is refused because it has expired. The answer does not contain it.
     package var expiredName: String?
 

@@ -14,6 +14,8 @@ export const state = {
   cluster: null,
   /** Whether `cluster` is up to date. */
   isConnected: false,
+  /** Whether the node answers, but has had no leader since its start, and so cannot check the token. */
+  isUnchecked: false,
   /** The URL and the id of the node that the page uses now. */
   node: home,
   nodeID: null,
@@ -44,6 +46,8 @@ const keptSignIn = 'sign-in ' + home
 let keepsSignIn = false
 /** When each node has refused the token. Asking it again and again would count as guessing. */
 const refusals = new Map()
+/** The nodes that could not check the token in the last round. */
+const uncheckedNodes = new Set()
 /** Is aborted when the token changes. */
 let connection = new AbortController()
 
@@ -74,7 +78,7 @@ function withPassword(options, pair) {
 
 /** Why the page's node may lack changes; null if it has them all. */
 export function outdatedCause() {
-  if (!state.isConnected) return 'No node answers.'
+  if (!state.isConnected) return state.isUnchecked ? 'There is no leader.' : 'No node answers.'
   if (state.cluster.recovery.state === 'held') return `Node ${state.nodeID} is held.`
   if (!state.cluster.healthy) return 'There is no leader.'
   const isBehind = state.cluster.members.some((/** @type {{ id: number, behind: boolean }} */ member) => member.id === state.nodeID && member.behind)
@@ -215,6 +219,7 @@ export async function connect() {
   resumeSignIn()
   for (let includedAt = Date.now(); ;) {
     const { signal } = connection
+    uncheckedNodes.clear()
     const isIncluded = view => view?.cluster.recovery.state === 'healthy'
     let view = await look(state.node, signal, true)
     if (isIncluded(view)) includedAt = Date.now()
@@ -227,7 +232,7 @@ export async function connect() {
     }
     if (signal.aborted) continue
     if (view) noteURLs(view)
-    change({ ...view, isConnected: Boolean(view) })
+    change({ ...view, isConnected: Boolean(view), isUnchecked: !view && uncheckedNodes.size > 0 })
     await sleep(1000, signal)
   }
 }
@@ -247,6 +252,7 @@ async function look(node, signal, mayAsk) {
     refusals.delete(node)
     return { node, user, cluster, nodeID: Number(headers.get('Aviary-Node')), isProxied: Boolean(headers.get('Via')?.includes('aviary-proxy')) }
   } catch (error) {
+    if (error.status === 503 && await request('cluster', { node, signal, patience: 3000 }).then(({ json }) => json.unchecked, () => false)) uncheckedNodes.add(node)
     if (error.status !== 401 && error.status !== 403) return null
     refusals.set(node, Date.now())
     if (node === home) sessionStorage.removeItem(keptSignIn)

@@ -110,12 +110,12 @@ export function showEnsemble(main, signal) {
   draw()
 }
 
-/** @param {Timeline} timeline */
-function summary(timeline) {
-  const { tone, title, detail } = verdictOf(state.cluster, state.isConnected)
+/** @param {Timeline} timeline @param {string} period */
+function summary(timeline, period) {
+  const { tone, title, detail } = verdictOf(state)
   return h(`section.summary.verdict.${tone}`,
     h('div', h('h1', title), h('p', detail)),
-    state.isConnected ? lastHourFacts(timeline) : h('div.last-hour'),
+    state.isConnected ? timelineFacts(timeline, period) : h('div.last-hour'),
     curlButton(() => '/v1/cluster'))
 }
 

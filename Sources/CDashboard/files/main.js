@@ -51,7 +51,7 @@ function route() {
 
 function showBar() {
   const { cluster, isConnected, nodeID, user, isSignedIn } = state
-  const { tone, label } = verdictOf(cluster, isConnected)
+  const { tone, label } = verdictOf(state)
   const [level, text] =
     !isConnected && !cluster && !isSignedIn && !hasRole('read') ? ['warning', 'Not signed in']
     : [tone, isConnected ? `${label} · via node ${nodeID}` : label]

@@ -6,11 +6,13 @@ import { plural } from './format.js'
 /** @typedef {{ tone: string, label: string, title: string, detail: string }} Verdict `label` is for the bar, `title` for the page. */
 
 /**
- * @param {Cluster | null} cluster
- * @param {boolean} isConnected
+ * @param {{ cluster?: Cluster | null, isConnected?: boolean, isUnchecked?: boolean }} state
  * @returns {Verdict}
  */
-export function verdictOf(cluster, isConnected) {
+export function verdictOf({ cluster, isConnected, isUnchecked }) {
+  if (isUnchecked) {
+    return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'A node has started, but cannot check your token yet. These are the last figures.' }
+  }
   if (!cluster || !isConnected) {
     return { tone: 'critical', label: 'Not connected', title: 'No node answers', detail: 'These are the last figures. The page keeps trying.' }
   }

@@ -85,7 +85,7 @@ struct RecoveryCommand: AdministrativeCommand {
     }
 
     private func members(knownTo node: EnsembleClient) async throws(AviaryError) -> KnownMembers {
-        KnownMembers(try await node.send(Request(.GET, "/v1/cluster")).json())
+        KnownMembers(try await node.cluster())
     }
 
     /// The members that a held node knows may be those of another ensemble. So only a managed node

@@ -22,7 +22,7 @@ struct StatusCommand: AdministrativeCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let answer = try await client.send(Request(.GET, "/v1/cluster"))
+        let answer = try await client.clusterAnswer()
         let cluster = try answer.json()
         if format.json {
             output(json: cluster)

@@ -289,12 +289,16 @@ package final class Authenticator: Sendable {
         }
     }
 
-    static let unsynchronized = Problem(
-        .electing,
-        """
-        This node cannot check your credentials until it is synchronized with a leader. Its admin-token works \
-        without one, as do `sudo aviary status` and `sudo aviary recovery` on its machine.
-        """)
+    static let unsynchronized: Problem = {
+        var problem = Problem(
+            .electing,
+            """
+            This node cannot check your credentials until it is synchronized with a leader. Its admin-token works \
+            without one, as do `sudo aviary status` and `sudo aviary recovery` on its machine.
+            """)
+        problem.isOfUncheckedToken = true
+        return problem
+    }()
 
     private func isSuperUser(_ credentials: Credentials) -> Bool {
         guard let digest = options.superDigest else { return false }

@@ -5,6 +5,7 @@ import HTTPServer
 import Jute
 import Logging
 import Node
+import NodeCore
 import Replica
 import Synchronization
 
@@ -243,6 +244,11 @@ final class Responder: Sendable {
     ) -> HTTPResponse {
         let common = context.headers(
             requestID, zxid: problem.zxid ?? context.node.servedZxid, isHeld: isHeld)
+        if problem.isOfUncheckedToken, !context.node.status.isSynchronized, let head,
+            let status = UncheckedStatus.response(to: head, adding: common)
+        {
+            return status
+        }
         return head?.endedEventStream(insteadOf: problem.status, adding: common)
             ?? problem.response(adding: common)
     }

@@ -136,7 +136,7 @@ struct AccessCommand: AsyncParsableCommand {
         private func loginCode(_ client: EnsembleClient) async throws(AviaryError) -> LoginCode {
             let (used, cluster) = (
                 try connection.effectiveConnection(anyService: true),
-                try await client.send(Request(.GET, "/v1/cluster")).json()
+                try await client.cluster()
             )
             let given = client.endpoints.map { "\($0)" }
             let members = cluster[all: "members"].compactMap { $0["addresses"]?["url"]?.string }

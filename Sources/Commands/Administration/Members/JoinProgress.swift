@@ -23,7 +23,7 @@ package struct JoinProgress: Sendable {
         fetch = Self.fetchText(node["history"])
         shortfall = Self.shortfallText(node["history"])
         members = try await MemberList(readFrom: client).text
-        let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+        let cluster = try await client.cluster()
         let own = cluster[all: "members"].first { $0["id"] == node["id"] }?["addresses"]
         let addresses = [own?["quorum"]?.string, own?["election"]?.string].compactMap(\.self)
         let notice = cluster[all: "notices"].first { notice in

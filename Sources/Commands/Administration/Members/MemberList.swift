@@ -38,7 +38,7 @@ package struct MemberList: Sendable {
     package func clusterInfo() async throws(AviaryError) -> (
         id: String?, name: String?, numbersInUse: [PeerID]
     ) {
-        let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+        let cluster = try await client.cluster()
         let members = json[all: "members"] + cluster[all: "members"]
         return (
             cluster["id"]?.string, cluster["name"]?.string, members.compactMap { $0["id"]?.integer }
@@ -96,7 +96,7 @@ package struct MemberList: Sendable {
             do {
                 return try await send(request) { self[id] != nil && $0[id] == nil && isDone($0) }
             } catch  where error.code == "only-copy" {
-                let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+                let cluster = try await client.cluster()
                 let histories = cluster[all: "members"].map { $0["history"] }
                 if progress == nil {
                     printNotice("waiting until another member has the history of member \(id)")
