@@ -150,6 +150,9 @@ static const unsigned char file_api_js[] = {
 static const unsigned char file_banners_js[] = {
 #embed "files/banners.js"
 };
+static const unsigned char file_change_marks_js[] = {
+#embed "files/change-marks.js"
+};
 static const unsigned char file_chart_js[] = {
 #embed "files/chart.js"
 };
@@ -195,6 +198,9 @@ static const unsigned char file_ensemble_css[] = {
 static const unsigned char file_ensemble_js[] = {
 #embed "files/ensemble.js"
 };
+static const unsigned char file_event_list_js[] = {
+#embed "files/event-list.js"
+};
 static const unsigned char file_explorer_js[] = {
 #embed "files/explorer.js"
 };
@@ -233,9 +239,6 @@ static const unsigned char file_keys_js[] = {
 };
 static const unsigned char file_lanes_js[] = {
 #embed "files/lanes.js"
-};
-static const unsigned char file_last_hour_js[] = {
-#embed "files/last-hour.js"
 };
 static const unsigned char file_live_js[] = {
 #embed "files/live.js"
@@ -332,6 +335,9 @@ static const unsigned char file_style_css[] = {
 };
 static const unsigned char file_time_axis_js[] = {
 #embed "files/time-axis.js"
+};
+static const unsigned char file_timeline_js[] = {
+#embed "files/timeline.js"
 };
 static const unsigned char file_transfer_js[] = {
 #embed "files/transfer.js"
@@ -449,6 +455,7 @@ static const struct file files[] = {
     {"acl.js", file_acl_js, sizeof file_acl_js},
     {"api.js", file_api_js, sizeof file_api_js},
     {"banners.js", file_banners_js, sizeof file_banners_js},
+    {"change-marks.js", file_change_marks_js, sizeof file_change_marks_js},
     {"chart.js", file_chart_js, sizeof file_chart_js},
     {"clients.js", file_clients_js, sizeof file_clients_js},
     {"code-flow.js", file_code_flow_js, sizeof file_code_flow_js},
@@ -464,6 +471,7 @@ static const struct file files[] = {
     {"editor.js", file_editor_js, sizeof file_editor_js},
     {"ensemble.css", file_ensemble_css, sizeof file_ensemble_css},
     {"ensemble.js", file_ensemble_js, sizeof file_ensemble_js},
+    {"event-list.js", file_event_list_js, sizeof file_event_list_js},
     {"explorer.js", file_explorer_js, sizeof file_explorer_js},
     {"folders.js", file_folders_js, sizeof file_folders_js},
     {"format.js", file_format_js, sizeof file_format_js},
@@ -477,7 +485,6 @@ static const struct file files[] = {
     {"issuers.js", file_issuers_js, sizeof file_issuers_js},
     {"keys.js", file_keys_js, sizeof file_keys_js},
     {"lanes.js", file_lanes_js, sizeof file_lanes_js},
-    {"last-hour.js", file_last_hour_js, sizeof file_last_hour_js},
     {"live.js", file_live_js, sizeof file_live_js},
     {"login-code.js", file_login_code_js, sizeof file_login_code_js},
     {"lost-writes.js", file_lost_writes_js, sizeof file_lost_writes_js},
@@ -510,6 +517,7 @@ static const struct file files[] = {
     {"signed-in.js", file_signed_in_js, sizeof file_signed_in_js},
     {"style.css", file_style_css, sizeof file_style_css},
     {"time-axis.js", file_time_axis_js, sizeof file_time_axis_js},
+    {"timeline.js", file_timeline_js, sizeof file_timeline_js},
     {"transfer.js", file_transfer_js, sizeof file_transfer_js},
     {"tree.js", file_tree_js, sizeof file_tree_js},
     {"verdict.js", file_verdict_js, sizeof file_verdict_js},

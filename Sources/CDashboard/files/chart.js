@@ -1,11 +1,10 @@
 // A line chart of the timeline's samples.
 
 import { h } from './dom.js'
-import { sampleMs } from './last-hour.js'
 import { axisLabels, clockTime, plot } from './time-axis.js'
 
-/** @typedef {import('./last-hour.js').Sample} Sample */
-/** @typedef {{ samples: Sample[], present: Sample }} Load */
+/** @typedef {import('./timeline.js').Sample} Sample */
+/** @typedef {{ samples: Sample[], sampleMs: number, present: Sample }} Load */
 /** @typedef {import('./time-axis.js').TimeAxis} TimeAxis */
 
 /**
@@ -37,9 +36,10 @@ const classOf = (series, index) => series.isFailure ? 'failures' : `series${inde
  * The unbroken parts of a line. A sample is a mean, so its value lasts for its whole interval.
  * @param {Series} series
  * @param {Sample[]} samples
+ * @param {number} sampleMs
  * @returns {{ time: number, value: number }[][]}
  */
-function runsOf(series, samples) {
+function runsOf(series, samples, sampleMs) {
   /** @type {{ time: number, value: number }[][]} */
   const runs = []
   let lastTime = -Infinity
@@ -54,11 +54,11 @@ function runsOf(series, samples) {
 }
 
 /** @param {Chart} chart @param {Load} load @param {TimeAxis} axis */
-export function chartPlot({ series, format, leastTop = 1 }, { samples }, axis) {
+export function chartPlot({ series, format, leastTop = 1 }, { samples, sampleMs }, axis) {
   const visible = samples.filter(sample => sample.time + sampleMs > axis.from)
   const top = roundUp(Math.max(leastTop, ...series.flatMap(({ value }) => visible.map(sample => value(sample) ?? 0))))
   const paths = series.map((each, index) => {
-    const runs = runsOf(each, visible).map(run =>
+    const runs = runsOf(each, visible, sampleMs).map(run =>
       run.map(({ time, value }) => [(axis.share(time) * width).toFixed(1), (height - value / top * height).toFixed(1)]))
     return [
       h(`path.area.${classOf(each, index)}`, { d: runs.map(run => `M${run.join('L')}V${height}H${run[0][0]}Z`).join('') }),
@@ -77,7 +77,7 @@ export function chartPlot({ series, format, leastTop = 1 }, { samples }, axis) {
  * @param {Load} load
  * @param {TimeAxis} axis
  */
-export function chartCaption({ title, series, format }, { samples, present }, axis) {
+export function chartCaption({ title, series, format }, { samples, sampleMs, present }, axis) {
   const pointed = axis.pointedTime
   const shown = pointed === null ? present : samples.find(({ time }) => time <= pointed && pointed < time + sampleMs)
   const figures = series.map((each, index) => {
@@ -85,7 +85,7 @@ export function chartCaption({ title, series, format }, { samples, present }, ax
     const value = shown && each.value(shown)
     return h('span.now', each.label && h(`small.legend.${classOf(each, index)}`, each.label), value == null ? '–' : format(value))
   })
-  return h('figcaption', h('span.title', title, pointed !== null && h('span', ` at ${clockTime(pointed)}`)), figures)
+  return h('figcaption', h('span.title', title, pointed !== null && h('span', ` at ${clockTime(pointed, axis.to)}`)), figures)
 }
 
 /** @param {Chart} definition @param {Load} load @param {TimeAxis} axis */

@@ -16,7 +16,7 @@ const mostShownChanges = 5
 
 const before = zxid => (BigInt('0x' + zxid) - 1n).toString(16).padStart(16, '0')
 
-export function historyView(path, signal) {
+export function historyView(path, signal, /** @type {(() => void) | null} */ afterChange = null) {
   const element = h('div.history', { tabindex: -1 })
   /** The element of each transaction, by its zxid. It is made once, so that its buttons keep the focus. */
   let known = new Map()
@@ -30,7 +30,7 @@ export function historyView(path, signal) {
   }
 
   const showNewest = () => pages.loadNewest().then(draw)
-  const onApplied = () => void showNewest().catch(error => render(element, failure(error)))
+  const onApplied = afterChange ?? (() => void showNewest().catch(error => render(element, failure(error))))
 
   async function draw() {
     if (!pages.isLoaded) return
@@ -92,7 +92,7 @@ export function historyView(path, signal) {
     element.replaceChildren()
   }
 
-  return { element, load, release }
+  return { element, load, release, transaction }
 }
 
 async function askToUndo(zxid, onApplied, onClose) {

@@ -5,12 +5,14 @@ import { activityPill } from './member-card.js'
 import { clockTime, percent, plot, timeSpan } from './time-axis.js'
 
 /** @typedef {import('./time-axis.js').TimeAxis} TimeAxis */
-/** @typedef {import('./last-hour.js').Span} Span */
-/** @typedef {import('./last-hour.js').Timeline} Timeline */
+/** @typedef {import('./timeline.js').Span} Span */
+/** @typedef {import('./timeline.js').Timeline} Timeline */
 
 const states = ['leading', 'following', 'electing', 'down', 'held']
 /** A shorter gap between two spans is only the time between two looks. */
 const shortestGapMs = 1500
+
+const isFailure = (/** @type {string} */ state) => state === 'down' || state === 'held'
 
 /** The fills that ensemble.css gives to the states. */
 export function lanePatterns() {
@@ -36,21 +38,20 @@ function withGaps(spans, axis) {
   const visible = spans.filter(span => span.to > axis.from)
   const ends = [axis.from, ...visible.map(span => span.to)]
   const gaps = ends.map((from, index) => ({ from, to: visible[index]?.from ?? axis.to, state: 'unknown' }))
-  return [...gaps.filter(gap => gap.to - gap.from >= shortestGapMs), ...visible]
+  return [...gaps.filter(gap => gap.to - gap.from >= Math.max(shortestGapMs, axis.lengthMs / 2400)), ...visible]
 }
 
-/** @param {Span} span */
-const describe = ({ from, to, state }) => `${state} from ${clockTime(from)} for ${timeSpan(to - from)}`
+/** @param {Span} span @param {TimeAxis} axis */
+const describe = ({ from, to, state }, axis) => `${state} from ${clockTime(from, axis.to)} for ${timeSpan(to - from)}`
 
 /** @param {Span} span @param {TimeAxis} axis */
 function bar(span, axis) {
   const { left, width } = axis.extent(span)
   const { state } = span
-  const isFailure = state === 'down' || state === 'held'
-  const labels = isFailure ? [`${state} ${timeSpan(span.to - span.from)}`, state] : [state]
+  const labels = isFailure(state) ? [`${state} ${timeSpan(span.to - span.from)}`, state] : [state]
   const label = labels.find(each => axis.room(each) <= width)
   return h('g', { 'data-state': state },
-    h('title', describe(span)),
+    h('title', describe(span, axis)),
     h(`rect.span.${state}`, { x: percent(left), width: percent(width), y: '14%', height: '72%', rx: 3 }),
     label && h(`text.${state}`, { x: percent(left + width / 2), y: '50%' }, label))
 }
@@ -62,9 +63,9 @@ function bar(span, axis) {
  */
 function lane(member, spans, axis) {
   const shown = withGaps(spans, axis)
-  const story = shown.filter(span => span.state !== 'unknown').map(describe).join(', ')
-  // A short span is widened, so it is drawn last, on top of its neighbours.
-  const longestFirst = shown.sort((a, b) => (b.to - b.from) - (a.to - a.from))
+  const story = shown.filter(span => span.state !== 'unknown').map(span => describe(span, axis)).join(', ')
+  // A short span is widened, so it is drawn last, on top of its neighbours. No such span hides a failure.
+  const longestFirst = shown.sort((a, b) => Number(isFailure(a.state)) - Number(isFailure(b.state)) || (b.to - b.from) - (a.to - a.from))
   return h('div.row.lane', { 'data-key': member.id },
     h('div.who', h('strong', `Node ${member.id}`), 'role' in member ? activityPill(member) : h('span.pill', 'removed')),
     plot(axis, `Node ${member.id}: ${story || 'unknown'}`, longestFirst.map(span => bar(span, axis))))
@@ -80,7 +81,7 @@ function outageLabels(axis) {
   for (const outage of [...axis.outages].sort((a, b) => b.durationMs - a.durationMs)) {
     const { left, width } = axis.extent(outage)
     const length = timeSpan(outage.durationMs) + (outage.cutOff ? '*' : '')
-    const free = [`no leader for ${length}`, length]
+    const free = [`${outage.blackout ? 'down for up to' : 'no leader for'} ${length}`, length]
       .map(text => {
         const room = axis.room(text)
         return { text, room, middle: Math.min(1 - room / 2, Math.max(room / 2, left + width / 2)) }

@@ -5,13 +5,19 @@ import { time } from './format.js'
 
 /** A young ensemble fills the axis with what it has, but a few seconds are not stretched further. */
 const shortestAxisMs = 30_000
-const tickStepsMs = [5, 10, 15, 30, 60, 120, 300, 600, 900, 1800].map(seconds => seconds * 1000)
+const tickStepsMs = [5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400, 172_800].map(seconds => seconds * 1000)
+const dayMs = 86_400_000
 const tickDistanceRem = 5.5
-/** A short event stays visible on the axis of a whole hour. */
+/** A short event stays visible on a long axis. */
 const leastWidthRem = 0.2
 
-/** @param {number} ms */
-export const clockTime = ms => time(ms).slice(11)
+const weekdayFormat = new Intl.DateTimeFormat('en-US', { weekday: 'short' })
+
+/**
+ * The time of day, with the weekday if that is not the day of `now`.
+ * @param {number} ms
+ */
+export const clockTime = (ms, now = ms) => (time(ms).slice(0, 10) === time(now).slice(0, 10) ? '' : `${weekdayFormat.format(ms)} `) + time(ms).slice(11)
 
 /**
  * Unlike "5.8 min", this keeps the seconds.
@@ -21,6 +27,8 @@ export function timeSpan(ms) {
   if (ms < 9950) return `${+(ms / 1000).toFixed(1)} s`
   const seconds = Math.round(ms / 1000)
   if (seconds < 120) return `${seconds} s`
+  const minutes = Math.round(seconds / 60)
+  if (minutes >= 120) return `${Math.floor(minutes / 60)} h${minutes % 60 ? ` ${minutes % 60} min` : ''}`
   return `${Math.floor(seconds / 60)} min${seconds % 60 ? ` ${seconds % 60} s` : ''}`
 }
 
@@ -30,7 +38,7 @@ export const percent = share => `${(share * 100).toFixed(2)}%`
 export class TimeAxis {
   /**
    * @param {object} options
-   * @param {import('./last-hour.js').Timeline} options.timeline
+   * @param {import('./timeline.js').Timeline} options.timeline
    * @param {number} options.periodMs The longest time to show.
    * @param {number} options.widthRem 0 until the page has been laid out.
    * @param {number | null} options.pointer Its place, from 0 to 1.
@@ -78,11 +86,14 @@ export class TimeAxis {
 
   /** Round times on the viewer's clock. */
   ticks() {
-    const stepMs = tickStepsMs.find(step => step / this.lengthMs * this.widthRem >= tickDistanceRem) ?? 1_800_000
+    const stepMs = tickStepsMs.find(step => step / this.lengthMs * this.widthRem >= tickDistanceRem) ?? 2 * dayMs
     const offsetMs = new Date(this.to).getTimezoneOffset() * 60_000
     const ticks = []
     for (let ms = Math.ceil((this.from - offsetMs) / stepMs) * stepMs + offsetMs; ms <= this.to; ms += stepMs) {
-      ticks.push({ share: this.share(ms), label: clockTime(ms).slice(0, stepMs < 60_000 ? 8 : 5) })
+      const isMidnight = (ms - offsetMs) % dayMs === 0 && stepMs >= 3_600_000
+      // At noon, a change to or from summer time cannot make it another day.
+      const label = isMidnight ? `${weekdayFormat.format(ms + dayMs / 2)} ${new Date(ms + dayMs / 2).getDate()}` : clockTime(ms).slice(0, stepMs < 60_000 ? 8 : 5)
+      ticks.push({ share: this.share(ms), label })
     }
     return ticks
   }

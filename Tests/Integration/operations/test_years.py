@@ -8,29 +8,13 @@ import pytest
 from harness import aviary
 from harness.access import bearer
 from harness.client import Client, znode
+from harness.clock import Clock
 from harness.managed import commands_in, refused, succeeded
 from harness.recommended import RecommendedEnsemble
 from harness.waiting import eventually
 
 HOUR = 3_600_000
 DAY = 24 * HOUR
-
-
-class Clock:
-    """The wall clock of the processes that get `variables`."""
-
-    def __init__(self, file, library):
-        self._file = file
-        self.variables = {
-            "LD_PRELOAD": str(library),
-            "TEST_FAULT_CLOCK": str(file),
-            "TEST_FAULT_DATE": "1",
-        }
-
-    def set_ahead(self, milliseconds):
-        draft = self._file.with_suffix(".new")
-        draft.write_text(str(milliseconds))
-        draft.rename(self._file)
 
 
 class AgingEnsemble(RecommendedEnsemble):
