@@ -11,6 +11,7 @@ package enum ClientCommands {
                 name: "Data",
                 subcommands: [
                     GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
+                    CopyCommand.self, MoveCommand.self,
                     ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
                     FindCommand.self, SizeCommand.self,
                 ]),

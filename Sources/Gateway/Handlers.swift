@@ -14,6 +14,7 @@ struct Handlers: Sendable {
     let explorer: SearchResource
     let targets: TargetsResource
     let undo: UndoResource
+    let copies: CopiesResource
     let forgetting: ForgetResource
     let acls: ACLResource
     let transactions = TransactionsResource()
@@ -72,6 +73,7 @@ struct Handlers: Sendable {
         explorer = SearchResource(node: node, freshness: freshness)
         targets = TargetsResource(node: node, freshness: freshness)
         undo = UndoResource(node: node, past: past, editor: EditRunner(runner: runner))
+        copies = CopiesResource(editor: EditRunner(runner: runner))
         forgetting = ForgetResource(node: node, members: members, runner: runner)
         acls = ACLResource(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)

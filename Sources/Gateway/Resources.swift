@@ -59,6 +59,11 @@ extension Resource {
                 { $0.transactions.transact }, parameters: [],
                 traits: [.json, .fenced, .keyed, .unconditional])),
         Resource(
+            "/v1/copies", metric: "copies",
+            .post(
+                { $0.copies.copy }, parameters: [],
+                traits: [.json, .fenced, .keyed, .planned, .unconditional])),
+        Resource(
             "/v1/reads", metric: "reads",
             .post(
                 { $0.multiReads.readSeveral }, parameters: ["consistency", "maxStale"],

@@ -106,7 +106,7 @@ export async function withMessage(text, work) {
  */
 export function request(target, { node, bearer = sender.token, pair = password, onlyReads, ...options } = {}) {
   const isWrite = (options.method ?? 'GET') !== 'GET' && !onlyReads
-  const once = isWrite && /^(znodes|documents|transactions)/.test(target)
+  const once = isWrite && /^(znodes|documents|transactions|copies)/.test(target)
   // A slow link gets ten seconds more than the node, so that the node's own verdict arrives.
   if (once) options.headers = { 'Request-Timeout': '5s', ...options.headers }
   const sent = isWrite && message?.text ? message : null

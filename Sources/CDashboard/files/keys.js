@@ -1,9 +1,9 @@
-// Edits and moves single keys together with their types and names.
+// Edits single keys together with their types and names.
 
 import { hasRole, readZnodes, request } from './api.js'
 import { writeDocument } from './documents.js'
 import { escapePath, nameOf, parentPath } from './format.js'
-import { noteIn, realName, textOf, typeOf } from './notes.js'
+import { noteIn, realName, typeOf } from './notes.js'
 
 /**
  * A folder with its note, which is null if it has an ordinary value or is hidden.
@@ -71,29 +71,4 @@ export async function planEdit(path, present, text) {
     if (preview) return { warning: '', save }
   }
   return { warning: `This changes the type from ${before} to ${after}.`, save: saveRaw }
-}
-
-/**
- * The operations that give a copy of a key its entry. They follow the creation of the copy.
- * @param {string} from
- * @param {string} to
- * @param {{ type?: string, key?: string }} top The first line of the key's export.
- * @param {boolean} isMove
- */
-export async function entryOperations(from, to, top, isMove) {
-  const source = await readFolder(parentPath(from))
-  const target = parentPath(to) === source.path ? source : await readFolder(parentPath(to))
-  const entry = { type: top.type === 'plain' ? undefined : top.type, isEscaped: top.key != null && nameOf(to).includes('%') }
-  if (!target.note && (entry.type || entry.isEscaped)) {
-    throw new Error(`The key would lose its type or name, because ${target.path} is hidden or has a value of its own.`)
-  }
-  if (isMove) source.note?.delete(nameOf(from))
-  target.note?.set(nameOf(to), entry)
-  return [...new Set([source, target])].flatMap(({ path, znode, note }) => {
-    const old = znode.text ?? ''
-    if (!note || textOf(note) === old) return []
-    // An empty value would keep the old note.
-    if (!textOf(note)) note.set('.', { type: 'object' })
-    return [{ op: 'set', path, text: textOf(note), version: znode.stat?.version ?? 0 }]
-  })
 }

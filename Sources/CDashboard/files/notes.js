@@ -30,7 +30,7 @@ export function noteIn(value) {
  * The names of znodes have no surrogates, so strings sort like their bytes.
  * @param {Map<string, Entry>} note
  */
-export function textOf(note) {
+function textOf(note) {
   const members = [...note].filter(([, entry]) => entry.type || entry.isEscaped).sort(([a], [b]) => a < b ? -1 : 1)
     .map(([name, { type, isEscaped }]) => `${JSON.stringify(name)}:"${[isEscaped && 'escaped', type].filter(Boolean).join(' ')}"`)
   return members.length ? `{"/note":{${members.join()}}}` : ''

@@ -1,12 +1,11 @@
 // Creates, copies, moves, downloads and uploads znodes.
 
 import { aclFields } from './acl.js'
-import { hasRole, request } from './api.js'
+import { request } from './api.js'
 import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
 import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
-import { entryOperations } from './keys.js'
 import { askToWrite } from './message.js'
 
 /** No znode and no document can be larger. */
@@ -58,19 +57,6 @@ export function askToCreate(parent, proposed) {
   })
 }
 
-/** @param {import('./acl.js').Entry[]} acl */
-const isOpen = acl => acl.some(({ scheme, perms }) => scheme === 'world' && perms.includes('read'))
-
-/**
- * Looks at the nearest folder that exists. One whose ACL is hidden counts as protected.
- * @param {string} path
- * @returns {Promise<boolean>}
- */
-const isInProtectedFolder = async path => hasRole('read', parentPath(path)) && request('acl' + escapePath(parentPath(path))).then(({ json }) => !isOpen(json), error => {
-  if (error.code === 'no-node') return isInProtectedFolder(parentPath(path))
-  return [401, 403].includes(error.status) || Promise.reject(error)
-})
-
 /** @param {string} from @param {'Copy' | 'Move'} action */
 export const askToCopy = (from, action) => askToWrite({
   title: `${action} ${from}`,
@@ -79,28 +65,14 @@ export const askToCopy = (from, action) => askToWrite({
   action,
   async submit(/** @type {any} */ form) {
     const to = checked(form.to.value.trim().replace(/\/$/, ''))
-    if (`${to}/`.startsWith(from + '/')) throw new Error(`The new path must not be in ${from}.`)
-    const { json: sizes } = await request('sizes' + escapePath(from), { patience: 60_000 })
-    if (sizes.bytes + 100 * sizes.znodes > mostUploadBytes) throw new Error('This is too much for one transaction. Use aviary export and aviary import.')
-    const { text } = await request('tree' + escapePath(from), { query: { consistency: 'linearizable' } })
-    /** @type {any[]} */
-    const lines = text.trimEnd().split('\n').map((/** @type {string} */ line) => JSON.parse(line))
-    const lasting = lines.filter(line => line.mode !== 'ephemeral')
-    if (lasting.length < (action === 'Move' ? lines.length : 1)) throw new Error('An ephemeral znode belongs to its session, and stays where it is.')
-    const at = (/** @type {string} */ top, /** @type {any} */ line) => top + line.path.replace(/\/$/, '')
-    const valueOf = (/** @type {any} */ { text, base64 }) => base64 ? { base64 } : { text: text ?? '' }
-    const inherits = lasting.some(line => isOpen(line.acl)) && await isInProtectedFolder(to)
-    if (inherits && !confirm(`${to} is in a protected folder, but not all of ${from} is protected. Give the open znodes the ACL of their new folder?`)) return false
-    /** @type {object[]} */
-    const operations = lasting.map(line => ({
-      op: 'create', path: at(to, line), ...valueOf(line), mode: line.mode, acl: inherits && isOpen(line.acl) ? undefined : line.acl, parents: line.path === '/', ttl: line.ttlMs && `${line.ttlMs}ms`,
-    }))
-    operations.push(...await entryOperations(from, to, lines[0], action === 'Move'))
-    // The transaction fails if a value has changed, or a child was added.
-    for (const line of action === 'Move' ? lines.reverse() : []) {
-      operations.push({ op: 'check', path: at(from, line), ...valueOf(line) }, { op: 'delete', path: at(from, line) })
+    const send = (/** @type {string} */ acl = '') => request('copies', { method: 'POST', body: { from, to, move: action === 'Move', ...acl && { acl } } })
+    try {
+      await send()
+    } catch (error) {
+      if (/** @type {{ code: string }} */ (error).code !== 'open-acl') throw error
+      if (!confirm(`${to} is in a protected folder, but not all of ${from} is protected. Give the open znodes the ACL of their new folder?`)) return false
+      await send('inherit')
     }
-    await request('transactions', { method: 'POST', body: { operations } })
     location.hash = treeLink(to)
   },
 })

@@ -83,7 +83,7 @@ export function znodePanel(path, signal) {
       tab === 'Value' && withMenu([
         canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
-        exists && hasRole('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
+        exists && mayWrite && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
         exists && button('Download', () => askToDownload(path, znode.json)),
         mayWrite && button('Upload', () => askToUpload(path)),
         canChange && isFolder && button('Edit own value', () => editValue(path)),

@@ -5,13 +5,13 @@ package import Jute
 import Replica
 package import ZnodeTree
 
-/// One transaction that a node has planned for a document or an undo.
+/// One transaction that a node has planned for a document, an undo or a copy.
 package struct Edit: PlannedChange {
     let basis: PlanningContext
     package private(set) var operations: [Operation] = []
     /// The ephemerals that the client has asked to delete.
     var kept: [ZnodePath] = []
-    /// The ephemerals that an undo cannot bring back.
+    /// The ephemerals that an undo cannot bring back, or that a copy leaves out.
     package internal(set) var skipped: [ZnodePath] = []
     /// See `SequenceCounters.pairs`.
     var counterPairs: [ZnodePath: [Operation]] = [:]
@@ -19,6 +19,8 @@ package struct Edit: PlannedChange {
     package var tag: EntityTag?
     /// Whether a guard of the whole subtree lets other clients write ephemerals.
     var sparesEphemerals: Bool = false
+    var adviceIfTooLarge: String =
+        "Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
     /// The checks that fail if the plan is out of date.
     private var guards: [TransactionStep] = []
     /// The same for the folders of `add(KeyNotes)`, which can be above the subtree.
@@ -77,13 +79,7 @@ package struct Edit: PlannedChange {
         guard basis.fits(write) else { throw tooLarge }
     }
 
-    private var tooLarge: Problem {
-        basis.tooLargeProblem(
-            size,
-            advice:
-                "Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
-        )
-    }
+    private var tooLarge: Problem { basis.tooLargeProblem(size, advice: adviceIfTooLarge) }
 
     /// Moves the operations that free space to the front, because a leader checks a quota after each
     /// operation. No path may have two operations.

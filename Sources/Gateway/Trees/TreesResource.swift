@@ -22,12 +22,6 @@ enum ConflictRule: String, CaseIterable {
     case replace
 }
 
-/// What an import does with the ACLs in its file that are open to all.
-private enum OpenACLRule: String, CaseIterable {
-    case keep
-    case inherit
-}
-
 /// `/v1/tree` and `/v1/rollbacks`.
 struct TreesResource: Sendable {
     let node: any NodeInterface

@@ -3,14 +3,14 @@ enum UnknownCommand {
     /// The words of etcdctl, Consul and zkCli.
     private static let counterparts: [String: String] = [
         "put": "set", "del": "rm", "delete": "rm", "remove": "rm", "list": "ls",
-        "backup": "snapshot",
+        "backup": "snapshot", "copy": "cp", "move": "mv", "rename": "mv",
         "start": "serve", "version": "--version",
     ]
 
-    private static let wordsForCopying: Set<String> = ["mv", "move", "rename", "cp", "copy"]
-
     /// These commands can delete data, so a similar spelling is no reason to suggest them.
-    private static let destructive: Set<String> = ["rm", "forget", "undo", "rollback", "restore"]
+    private static let destructive: Set<String> = [
+        "rm", "mv", "forget", "undo", "rollback", "restore",
+    ]
 
     static func message(for word: String, commands: [String]) -> String {
         "there is no command '\(word)'. " + (advice(for: word, commands: commands) ?? "")
@@ -18,9 +18,6 @@ enum UnknownCommand {
     }
 
     private static func advice(for word: String, commands: [String]) -> String? {
-        if wordsForCopying.contains(word) {
-            return "To copy a subtree, run `aviary export FROM | aviary import TO -`. "
-        }
         func distance(_ command: String) -> Int {
             Array(command).difference(from: Array(word)).count
         }

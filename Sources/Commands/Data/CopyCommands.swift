@@ -1,0 +1,71 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Jute
+
+/// What `cp` and `mv` have in common.
+struct CopyOptions: ParsableArguments {
+    @Argument(help: "The znode, or the top of the subtree.") var path: WrittenPath
+    @Argument(help: "Its whole new path, which must not exist. Missing parents are created.")
+    var newPath: WrittenPath
+    @Option(help: "In a protected folder: keep open ACLs, or inherit the protection.")
+    var acl: ImportCommand.OpenACL?
+    /// People type it, as for files. The children always come along.
+    @Flag(name: .shortAndLong, help: .hidden) var recursive: Bool = false
+
+    func send(isMove: Bool, asJSON: Bool, _ client: EnsembleClient) async throws(AviaryError) {
+        let request = Request(.POST, "/v1/copies").with { json in
+            json.member("from", path.path)
+            json.member("to", newPath.path)
+            json.member("move", isMove)
+            json.member("acl", ifPresent: acl?.rawValue)
+        }
+        let done: Answer
+        do {
+            done = try await client.send(request.fenced().once())
+        } catch  where error.code == "open-acl" {
+            throw error.adding(advice: "The options are --acl inherit and --acl keep.")
+        }
+        let skipped = done.status == 204 ? [] : try done.json()[all: "skipped"].compactMap(\.string)
+        if !skipped.isEmpty { printNotice("ephemerals are not copied: \(shortList(skipped))") }
+        show(edit: done, asJSON: asJSON)
+    }
+}
+
+struct CopyCommand: WritingCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "cp", abstract: "Copy a znode and all below it, in one transaction.",
+        discussion: """
+            The copy has the same types and ACLs. Ephemerals are left out.
+
+              aviary cp /prod/config /staging/config
+            """)
+
+    @OptionGroup var copy: CopyOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        try await copy.send(isMove: false, asJSON: format.json, client)
+    }
+}
+
+struct MoveCommand: WritingCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "mv", abstract: "Move or rename a znode and all below it, in one transaction.",
+        discussion: """
+            Types and ACLs stay. A subtree with an ephemeral, such as a held lock, cannot be moved.
+
+              aviary mv /app/db/hots /app/db/host
+            """)
+
+    @OptionGroup var copy: CopyOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        try await copy.send(isMove: true, asJSON: format.json, client)
+    }
+}

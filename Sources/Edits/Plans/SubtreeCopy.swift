@@ -1,0 +1,154 @@
+package import APITypes
+import Access
+import JSON
+package import Jute
+import Replica
+import ZnodeTree
+
+/// What a copy or an import does with open ACLs in a protected folder.
+package enum OpenACLRule: String, CaseIterable, Sendable {
+    case keep
+    case inherit
+}
+
+/// Plans the copy or the move of a subtree as one transaction. Values, types, modes and ACLs stay.
+package struct SubtreeCopy: Sendable {
+    package let source: ZnodePath
+    package let destination: ZnodePath
+    package let isMove: Bool
+    /// Nil refuses to put an open znode into a protected folder.
+    let openACLs: OpenACLRule?
+
+    package init(
+        from source: ZnodePath, to destination: ZnodePath, isMove: Bool, openACLs: OpenACLRule?
+    ) {
+        self.source = source
+        self.destination = destination
+        self.isMove = isMove
+        self.openACLs = openACLs
+    }
+
+    package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
+        let tree = basis.tree
+        let top = try checkPlaces(basis)
+        var edit = Edit(basis)
+        edit.adviceIfTooLarge =
+            "Take one child after the other, or use `aviary export` and `aviary import --in-steps`."
+        // The deletions come first, because a leader checks a quota after each operation.
+        if isMove { try delete(top, with: &edit) }
+        let folderACL = tree.aclForChild(of: destination)
+        for missing in tree.missingAncestors(of: destination) {
+            try basis.credentials.require(.write, at: missing)
+            try edit.add(.create(CreateOperation(path: missing, acl: folderACL)))
+        }
+        try copy(top, into: folderACL, with: &edit)
+        try edit.add(entries(basis))
+        // A copy has the state from which it was planned. A move must not lose a later write.
+        try edit.finish(within: source, guardsAll: isMove)
+        return edit
+    }
+
+    private func checkPlaces(_ basis: PlanningContext) throws(Problem) -> ZnodeID {
+        let (tree, credentials) = (basis.tree, basis.credentials)
+        for path in [source, destination] { try SystemPath.requireOrdinary(path) }
+        try credentials.require(isMove ? .write : .read, at: source)
+        try credentials.require(.write, at: destination)
+        guard !destination.isAtOrBelow(source) else {
+            throw Problem(
+                .badRequest, "The new path must not be at or below \(source).", path: destination)
+        }
+        guard let top = tree.find(source) else { throw Problem(.noNode, path: source) }
+        try OwnerAccess.requireSubtreeReadable(source, in: tree, credentials)
+        guard tree.find(destination) == nil else {
+            throw Problem(
+                .nodeExists, "The new path exists. Name the whole new path, not its folder.",
+                path: destination)
+        }
+        // The runner would take these refusals of the leader for a collision with another client.
+        if let folder = sequence(first: destination, next: \.parent).lazy.compactMap(tree.find)
+            .first(where: { _ in true }),
+            tree.isEphemeral(folder)
+        {
+            throw Problem(.ephemeralParent, path: destination)
+        }
+        if tree.isEphemeral(top) { throw ephemeralProblem(source) }
+        return top
+    }
+
+    private func ephemeralProblem(_ path: ZnodePath) -> Problem {
+        Problem(
+            .inUse,
+            "This znode is ephemeral. It belongs to its session, and must stay where it is.",
+            path: path, members: ["paths": [path]])
+    }
+
+    private func delete(_ top: ZnodeID, with edit: inout Edit) throws(Problem) {
+        let tree = edit.tree
+        try tree.forEachFromLeaves(to: top) { znode throws(Problem) in
+            if tree.isEphemeral(znode) { throw ephemeralProblem(tree.path(of: znode)) }
+            try edit.add(.delete(path: tree.path(of: znode), version: -1))
+            return true
+        }
+    }
+
+    private func copy(_ top: ZnodeID, into folderACL: [ACL], with edit: inout Edit) throws(Problem)
+    {
+        let tree = edit.tree
+        var counters = SequenceCounters()
+        var pending = [(znode: top, path: destination, parentACL: folderACL)]
+        while let (znode, path, parentACL) = pending.popLast() {
+            var acl = tree.acl(of: znode)
+            if folderACL.protects, !acl.protects {
+                guard let openACLs else { throw Problem(.openACL, Self.openACLDetail, path: path) }
+                if openACLs == .inherit { acl = parentACL }
+            }
+            try edit.add(
+                .create(
+                    CreateOperation(
+                        path: path, data: tree.data(of: znode), acl: acl,
+                        mode: tree.mode(of: znode).ofCreation)))
+            let children = tree.namedChildren(of: znode)
+            let lasting = children.filter { !tree.isEphemeral($0.id) }
+            edit.skipped += children.filter { tree.isEphemeral($0.id) }.map { tree.path(of: $0.id) }
+            let below = lasting.map {
+                (znode: $0.id, path: path.appending($0.name), parentACL: acl)
+            }
+            pending += below.reversed()
+            // Its counter makes a queue go on with new numbers, and an emptied folder stay a folder.
+            let stat = tree.stat(of: znode)
+            let isEmptied =
+                lasting.isEmpty && stat.isOfEmptiedFolder
+                && (children.isEmpty || tree.hasKeys(znode))
+            if isEmptied || below.contains(where: { $0.path.sequenceNumber != nil }),
+                [Permissions.create, .delete].allSatisfy({
+                    AccessPolicy.allows($0, to: edit.basis.credentials.identities, by: acl)
+                })
+            {
+                counters.keep(stat.sequenceCounter, of: path)
+            }
+        }
+        edit.counterPairs = try counters.pairs(for: edit.operations, in: tree)
+    }
+
+    private static let openACLDetail: String = """
+        This znode would be open to all, although its new folder is protected. Set acl to inherit to \
+        give it the folder's ACL, or to keep to leave it open.
+        """
+
+    /// The type and the real name of the top are in the note of its folder.
+    private func entries(_ basis: PlanningContext) throws(Problem) -> KeyNotes {
+        var notes = KeyNotes(basis.tree)
+        var entry = notes.effectiveEntry(of: source)
+        entry.isEscaped = entry.isEscaped && destination.name.contains(EscapedName.percent)
+        if isMove, let folder = source.parent, notes.entry(of: source) != KeyNotes.Entry() {
+            notes.depend(on: folder)
+            // An entry without a key means nothing, so it may stay.
+            if notes.refusal(toNoteIn: folder, for: basis.credentials) == nil {
+                notes.set(KeyNotes.Entry(), of: source)
+            }
+        }
+        try notes.planEntry(
+            entry, to: destination, text: basis.tree.leafText(at: source), for: basis.credentials)
+        return notes
+    }
+}

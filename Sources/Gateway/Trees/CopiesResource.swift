@@ -1,0 +1,28 @@
+import APITypes
+import Edits
+import HTTPServer
+import JSON
+import Jute
+
+/// `POST /v1/copies`.
+struct CopiesResource: Sendable {
+    let editor: EditRunner
+
+    func copy(_ call: Call) throws(Problem) -> Reply {
+        let body = try JSONObject(
+            call.request.body, ["from", "to", "move", "acl"],
+            else: #"The body must be {"from":"/…","to":"/…"}."#)
+        guard case .string(let from)? = body["from"], case .string(let to)? = body["to"] else {
+            throw Problem(.badRequest, "from and to must be the paths of znodes.")
+        }
+        let rule = body["acl"]?.text.flatMap(OpenACLRule.init)
+        guard rule != nil || body["acl"] == nil else {
+            throw Problem(.badRequest, "acl must be keep or inherit.")
+        }
+        let copy = SubtreeCopy(
+            from: try ZnodePath.parse(from), to: try ZnodePath.parse(to),
+            isMove: try body.flag("move"), openACLs: rule)
+        call.setAuditSubject(subtree: copy.source, isDryRun: false)
+        return editor.answer(call, for: copy.isMove ? .move : .copy, isDryRun: false, copy.plan)
+    }
+}
