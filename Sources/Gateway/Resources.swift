@@ -89,7 +89,7 @@ extension Resource {
             "/v1/search/{path}", metric: "search",
             .get(
                 { $0.explorer.search },
-                parameters: ["name", "limit", "cursor", "consistency", "maxStale"],
+                parameters: ["name", "value", "limit", "cursor", "consistency", "maxStale"],
                 traits: [.unconditional, .walks])),
         Resource(
             "/v1/sizes/{path}", metric: "sizes",

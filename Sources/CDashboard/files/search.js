@@ -4,11 +4,7 @@ import { readZnodes, request, sleep, subtrees } from './api.js'
 import { empty, failure, h, pathLink, render, row, table } from './dom.js'
 import { childPath, count, escapePath, parentPath, plural, size } from './format.js'
 
-/** @typedef {{ matches: unknown[], note?: string }} Found */
-
 const mostMatches = 200
-/** To search values, the page must load them. */
-const [mostReadZnodes, mostReadBytes] = [50_000, 16 << 20]
 
 /**
  * The matches replace `tree` while there is a text.
@@ -35,16 +31,16 @@ export function searchBox(tree, pageSignal) {
 }
 
 /**
- * Yields pages of the paths whose last name matches.
- * @param {string} name
+ * Yields pages of the paths whose last name or value matches.
+ * @param {{ name?: string, value?: string }} wanted
  * @param {AbortSignal} signal
  * @param {Map<string, string>} [labels] Gets the real names of escaped keys.
  * @returns {AsyncGenerator<string[]>}
  */
-async function * pathsNamed(name, signal, labels) {
+async function * pathsWith(wanted, signal, labels) {
   for (const top of subtrees()) {
     for (let cursor = ''; cursor != null;) {
-      const answer = await request('search' + escapePath(top), { signal, query: { name, cursor } })
+      const answer = await request('search' + escapePath(top), { signal, query: { ...wanted, cursor } })
         .catch(error => error.code === 'no-node' ? null : Promise.reject(error))
       for (const [n, key] of answer?.json.keys?.entries() ?? []) {
         const path = answer.json.paths[n]
@@ -78,7 +74,7 @@ function fits(name, pattern) {
  * The node finds the last name of a text such as `db/host`. The folders before it are compared here.
  * @param {string} text
  * @param {AbortSignal} signal
- * @returns {Promise<Found>}
+ * @returns {Promise<unknown[]>}
  */
 async function searchPaths(text, signal) {
   const patterns = (text.includes('*') || !text.includes('/') ? text : `*${text}*`).replace(/^\//, '*/').replace(/\/$/, '/*').split('/')
@@ -90,46 +86,40 @@ async function searchPaths(text, signal) {
   /** @type {string[]} */
   const paths = []
   const labels = new Map()
-  for await (const page of pathsNamed(patterns[patterns.length - 1], signal, labels)) {
+  for await (const page of pathsWith({ name: patterns[patterns.length - 1] }, signal, labels)) {
     if (paths.push(...page.filter(isMatch)) > mostMatches) break
   }
   // The slash may also be a part of a key's name.
   if (patterns.length > 1 && paths.length <= mostMatches) {
-    for await (const page of pathsNamed(text, signal, labels)) {
+    for await (const page of pathsWith({ name: text }, signal, labels)) {
       if (paths.push(...page.filter(path => !paths.includes(path))) > mostMatches) break
     }
   }
   // A deleted znode can be reached only by its path.
   if (/^(\/[^/*]+)+$/.test(text) && !paths.includes(text)) paths.push(text)
-  return { matches: paths.map(path => pathLink(path, labels.get(path))) }
+  return paths.map(path => pathLink(path, labels.get(path)))
 }
 
-/** @param {string} text @param {AbortSignal} signal @returns {Promise<Found>} */
+/** @param {string} text @param {AbortSignal} signal @returns {Promise<unknown[]>} */
 async function searchValues(text, signal) {
-  const matches = []
-  let [znodes, bytes] = [0, 0]
-  for await (const page of pathsNamed('*', signal)) {
-    for (const znode of await readZnodes(page, { signal })) {
-      if (znode.code === 'too-large' || znodes >= mostReadZnodes || bytes >= mostReadBytes) {
-        return { matches, note: `The search has stopped at ${znode.path}, after ${plural(znodes, 'znode')} with ${size(bytes)}.` }
-      }
-      znodes++
-      bytes += znode.stat?.dataLength ?? 0
-      const start = znode.text?.toLowerCase().indexOf(text.toLowerCase()) ?? -1
-      if (start >= 0) matches.push([pathLink(znode.path), h('div.preview', znode.protected ? '••••••' : [start > 20 && '…', znode.text.slice(Math.max(0, start - 20), start + 200)])])
-    }
-    if (matches.length > mostMatches) break
+  /** @type {string[]} */
+  const paths = []
+  for await (const page of pathsWith({ value: text }, signal)) {
+    if (paths.push(...page) > mostMatches) break
   }
-  return { matches }
+  const znodes = await readZnodes(paths.slice(0, mostMatches + 1), { signal })
+  return znodes.map(({ path, text: value = '', protected: isProtected }) => {
+    const start = value.toLowerCase().indexOf(text.toLowerCase())
+    return [pathLink(path), h('div.preview', isProtected ? '••••••' : [start > 20 && '…', value.slice(Math.max(0, start - 20), start + 200)])]
+  })
 }
 
 /** @param {string} text @param {string} place @param {AbortSignal} signal */
 async function search(text, place, signal) {
   await sleep(200, signal)
-  const { matches, note } = await (place === 'value' ? searchValues : searchPaths)(text, signal)
+  const matches = await (place === 'value' ? searchValues : searchPaths)(text, signal)
   return [
-    note && h('p.notice.warning', note),
-    matches.length || note ? matches.slice(0, mostMatches) : empty(`No ${place} contains this.`),
+    matches.length ? matches.slice(0, mostMatches) : empty(`No ${place} contains this.`),
     matches.length > mostMatches && h('p.muted', `There are more. Type more of the ${place}.`),
   ]
 }

@@ -3,18 +3,22 @@ import AviaryKit
 import Glibc
 import JSON
 import Jute
+import Text
 
 struct FindCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "find", abstract: "Search a subtree for names.",
+        commandName: "find", abstract: "Search a subtree for names or values.",
         discussion: """
             aviary find /app host       # names that contain host, in any case
             aviary find / '*.pem'
+            aviary find / --value pg-prod
             """)
 
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(help: "A part of a name, or a whole name in which * stands for anything.") var name:
         String = "*"
+    @Option(help: .init("Only znodes whose value contains this, in any case.", valueName: "text"))
+    var value: String?
     @Flag(help: "Accept a state that is a moment old. This also works without a quorum.") var local:
         Bool = false
     @OptionGroup var format: FormatOptions
@@ -23,32 +27,54 @@ struct FindCommand: ClientCommand {
     var canAddLocal: Bool { !local }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        var hasFound = false
+        let hidden = try await client.search(path.path, name: name, value: value, isLocal: local) {
+            found, key in
+            hasFound = true
+            if format.json {
+                output(
+                    JSONWriter.line { json in
+                        json.member("path", found)
+                        json.member("key", ifPresent: key)
+                    })
+            } else if let key, isatty(STDOUT_FILENO) == 1 {
+                output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
+            } else {
+                output(line: found)
+            }
+        }
+        if !hasFound, value == nil, !name.contains("*") {
+            printNotice(
+                "no name contains this. To search the values, use --value \(name.quotedForShell)")
+        }
+        if value == nil { return warn(hidden: hidden) }
+        if hidden > 0 { printNotice("ACLs hide the values or children of \(hidden) of the znodes") }
+    }
+}
+
+extension EnsembleClient {
+    /// Calls `found` with the path of each match, and with the real name of an escaped key.
+    ///
+    /// - Returns: How many znodes ACLs have kept from the search.
+    func search(
+        _ top: ZnodePath, name: String, value: String? = nil, isLocal: Bool = false,
+        found: (_ path: String, _ key: String?) -> Void
+    ) async throws(AviaryError) -> Int64 {
         var (cursor, hidden): (String?, Int64) = (nil, 0)
         repeat {
             let request = Request(
-                .GET, "/v1/search", path.path,
+                .GET, "/v1/search", top,
                 [
-                    "name": name, "cursor": cursor,
-                    "consistency": Request.consistency(isLocal: local),
+                    "name": name, "value": value, "cursor": cursor,
+                    "consistency": Request.consistency(isLocal: isLocal),
                 ])
-            let page = try await client.send(request).json()
-            for (place, found) in page[all: "paths"].compactMap(\.string).enumerated() {
-                let key = page[all: "keys"].dropFirst(place).first?.string
-                if format.json {
-                    output(
-                        JSONWriter.line { json in
-                            json.member("path", found)
-                            json.member("key", ifPresent: key)
-                        })
-                } else if let key, isatty(STDOUT_FILENO) == 1 {
-                    output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
-                } else {
-                    output(line: found)
-                }
+            let page = try await send(request).json()
+            for (place, path) in page[all: "paths"].compactMap(\.string).enumerated() {
+                found(path, page[all: "keys"].dropFirst(place).first?.string)
             }
             (cursor, hidden) = (page["next"]?.string, hidden + (page["hidden"]?.integer ?? 0))
         } while cursor != nil
-        warn(hidden: hidden)
+        return hidden
     }
 }
 
@@ -104,6 +130,6 @@ struct SizeCommand: ClientCommand {
     }
 }
 
-private func warn(hidden: Int64) {
+func warn(hidden: Int64) {
     if hidden > 0 { printNotice("ACLs hide the children of \(hidden) of the znodes") }
 }

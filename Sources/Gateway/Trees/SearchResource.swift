@@ -8,7 +8,7 @@ import Node
 import Replica
 import ZnodeTree
 
-/// `/v1/search` and `/v1/sizes`. Both show only what the client could learn by listing children.
+/// `/v1/search` and `/v1/sizes`. Both show only what the client could learn by listing and reading.
 struct SearchResource: Sendable {
     let node: any NodeInterface
     let freshness: Freshness
@@ -17,13 +17,18 @@ struct SearchResource: Sendable {
     private static let workOfPage: Int = 4 << 20
 
     func search(_ call: Call) throws(Problem) -> Reply {
-        guard let text = try call.query.text("name", isASCII: false), text.utf8.count <= 256 else {
+        let value = try call.query.text("value", isASCII: false)
+        guard let text = try call.query.text("name", isASCII: false) ?? value.map({ _ in "*" }),
+            text.utf8.count <= 256, value?.utf8.count ?? 0 <= 256
+        else {
             throw Problem(
                 .badParameter,
-                "The parameter name must be a part of a name, or a pattern with *, of at most 256 bytes."
+                "Send name, with a part of a name or a pattern with *, or value, with a part of a value. Each has at most 256 bytes."
             )
         }
         let pattern = NamePattern(text)
+        let wanted = value.map { $0.utf8.map(lowercased) }
+        let isFirstPage = !call.query.contains("cursor")
         let limit = Int(try call.query.integer("limit", in: 1...10_000) ?? 1_000)
         let cursor =
             try call.query.text("cursor", isASCII: false).map { ZnodePath($0) } ?? call.path
@@ -37,6 +42,24 @@ struct SearchResource: Sendable {
             walk.skip(through: cursor)
             var (found, work, last) = ([ZnodePath](), 0, ZnodeID?.none)
             var notes = KeyNotes(tree)
+            var access = ReadAccess(call.credentials)
+            var hiddenValues = 0
+            func hasValue(_ znode: ZnodeID) -> Bool {
+                guard let wanted else { return true }
+                guard access.allows(tree.acl(of: znode)) else {
+                    // The walk counts those with children.
+                    if tree.stat(of: znode).numChildren == 0 { hiddenValues += 1 }
+                    return false
+                }
+                work += Int(tree.stat(of: znode).dataLength)
+                return tree.withData(of: znode) { $0.map { contains(wanted, in: $0) } ?? false }
+                    && !SystemPath.isPrivate(tree.path(of: znode))
+                    && DocumentNote(tree.data(of: znode) ?? [])?.data.isEmpty != false
+            }
+            if wanted != nil, isFirstPage, pattern.matches(tree.name(of: top)), hasValue(top) {
+                found.append(call.path)
+                last = top
+            }
             while found.count < limit, work < Self.workOfPage {
                 last = walk.next()?.znode
                 guard let last else { break }
@@ -50,6 +73,7 @@ struct SearchResource: Sendable {
                     work += path.bytes.count
                     if notes.realName(of: path) == nil { continue }
                 }
+                guard hasValue(last) else { continue }
                 found.append(tree.path(of: last))
                 work += found[found.count - 1].bytes.count
             }
@@ -57,7 +81,7 @@ struct SearchResource: Sendable {
             let keys = found.map { notes.realName(of: $0) }
             if keys.contains(where: { $0 != nil }) { json.member("keys", keys) }
             json.member("next", last.map { tree.path(of: $0) })
-            json.member("hidden", walk.hidden)
+            json.member("hidden", walk.hidden + hiddenValues)
         }
     }
 
@@ -163,6 +187,16 @@ private struct SubtreeIterator {
             return found.count < 256
         }
         open[level] = (open[level].znode, found.reversed(), found.last.map { tree.name(of: $0) })
+    }
+}
+
+/// Whether a value has a text that is in lower case. The case of the value's ASCII letters does not matter.
+private func contains(_ text: [UInt8], in value: UnsafeRawBufferPointer) -> Bool {
+    guard let first = text.first else { return true }
+    guard value.count >= text.count else { return false }
+    return (0...value.count - text.count).contains { start in
+        lowercased(value[start]) == first
+            && text.indices.allSatisfy { lowercased(value[start + $0]) == text[$0] }
     }
 }
 
