@@ -144,7 +144,8 @@ extension Resource {
             .get(
                 { $0.history.readHistory },
                 parameters: [
-                    "path", "scope", "since", "limit", "cursor", "consistency", "maxStale",
+                    "path", "scope", "since", "author", "except", "limit", "cursor", "consistency",
+                    "maxStale",
                 ],
                 traits: [.administrative, .forOwners, .unconditional, .besideTree])),
         Resource(

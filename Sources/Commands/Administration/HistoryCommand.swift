@@ -10,6 +10,7 @@ struct HistoryCommand: ClientCommand {
         discussion: """
               aviary history /app
               aviary history /app/color --since 2h --diff
+              aviary history /shop --except /shop/queue --author deploy
               aviary get /app/color --at 0000000100000025    # the value after one of them
             """)
 
@@ -19,6 +20,10 @@ struct HistoryCommand: ClientCommand {
         help: .init("Only after \(HistoryPoint.forms).", valueName: "moment"),
         transform: MomentArgument.init)
     var since: MomentArgument?
+    @Option(help: .init("Only the changes of this client.", valueName: "name")) var author: String?
+    @Option(
+        help: .init("Leave out this znode and all below it. Can be repeated.", valueName: "path"))
+    var except: [PathArgument] = []
     @Option(name: [.customShort("n"), .long], help: "How many changes to list.") var limit = 50
     @Flag(help: "Also show the old and new values.") var diff: Bool = false
     @Flag(help: "With --diff: also show the values that an ACL hides from some clients.")
@@ -48,10 +53,11 @@ struct HistoryCommand: ClientCommand {
                     .GET, "/v1/history", nil,
                     [
                         "path": "\(path.path)", "scope": scope.scope.rawValue, "since": since?.text,
-                        "limit": "\(min(10_000, limit))", "cursor": cursor,
+                        "limit": "\(min(10_000, limit))", "cursor": cursor, "author": author,
                         // A member of 0.8 refuses the parameter.
                         "consistency": local ? "local" : nil,
-                    ])
+                    ]
+                ).with(parameter: "except", each: except.map(\.text))
             ).json()
             isCut = changes.count + page[all: "transactions"].count > limit
             changes += page[all: "transactions"].prefix(limit - changes.count)

@@ -32,7 +32,7 @@ extension WriteSummary {
             .map { "\($0.label) (\($0.writes))" }
         let filling = frequent.isEmpty ? "" : " Most frequent: \(frequent.joined(separator: ", "))."
         return "there are more changes than these \(changes.count).\(filling)"
-            + " Name a narrower path, or raise --limit."
+            + " Name a narrower path, use --except or --author, or raise --limit."
     }
 }
 

@@ -20,6 +20,8 @@ private struct HistoryPage: Sendable {
     /// Where the history begins, if this page reaches its removed part.
     var beginning: (after: Zxid, time: Int64?)?
 
+    /// A page of a filtered history ends after this many transactions, even if it is empty.
+    static let maxVisited: Int = 100_000
     /// A page also ends at this size, because one path can take megabytes.
     static let maxBytes = 8 << 20
 
@@ -30,6 +32,8 @@ private struct HistoryPage: Sendable {
     ///   - subject: The znodes whose changes are wanted.
     ///   - after: The page has only transactions after this one. Nil means the whole history.
     ///   - through: The newest transaction that the page may have.
+    ///   - author: The page has only the transactions of this client. Nil means those of all.
+    ///   - except: The subtrees that the page leaves out.
     ///   - isShown: Whether the client may see a change.
     ///   - forgotten: Hides the messages of the transactions that it concerns.
     ///   - limit: The number of lines at which the page ends. A page can be longer, because a
@@ -38,24 +42,33 @@ private struct HistoryPage: Sendable {
     /// - Throws: `HistoryGone` if the history does not reach back to `after`.
     static func read(
         _ reader: HistoryReader, _ subject: HistoryFilter, after: Zxid?, through: Zxid,
-        isShown: (Change) -> Bool, forgotten: ForgottenValues, limit: Int
+        author: String?, except: [ZnodePath], isShown: (Change) -> Bool, forgotten: ForgottenValues,
+        limit: Int
     ) throws(HistoryGone) -> HistoryPage {
         var page = HistoryPage()
         var last: Zxid?
+        var visited = 0
+        let isFiltered = author != nil || !except.isEmpty
         var subject = subject
         subject.showsMessages = true
         try reader.forEachBackward(subject, after: after, through: through) { transaction in
-            if page.count >= limit || page.lines.bytes.count >= maxBytes {
+            if page.count >= limit || page.lines.bytes.count >= maxBytes
+                || isFiltered && visited >= maxVisited
+            {
                 page.next = last
                 return false
             }
+            visited += 1
+            if isFiltered { last = transaction.zxid }
             let attribution = Attribution(stored: transaction.author)
+            if let author, attribution.author != author { return true }
             let showsMessage =
                 attribution.message != nil
                 && !transaction.changes.contains { forgotten.covers($0.path, at: transaction.zxid) }
             for change in transaction.changes.reversed()
             where subject.matches(change)
-                && !SystemPath.isHidden(change.path, from: subject.path) && isShown(change)
+                && !SystemPath.isHidden(change.path, from: subject.path)
+                && !except.contains(where: change.path.isAtOrBelow) && isShown(change)
             {
                 page.lines.object { json in
                     json.member("zxid", transaction.zxid)
@@ -102,6 +115,9 @@ struct HistoryResource: Sendable {
         let limit = Int(try call.query.integer("limit", in: 1...10_000) ?? 500)
         let before = try call.query.text("cursor").map(parseCursor)
         let since = try call.query.text("since").map(parseSince)
+        let author = try call.query.text("author", isASCII: false)
+        let except = try RollbackRequest.exceptions(
+            call.query.texts("except").map { Array($0.utf8) }, below: path)
         return try freshness.whenFresh(call, after: before, isShort: { true }) {
             past.answerFromHistory(
                 to: since ?? .zxid(.zero), of: nil, call,
@@ -109,7 +125,8 @@ struct HistoryResource: Sendable {
                     var access = OwnerAccess(call.credentials)
                     var page = try HistoryPage.read(
                         reader, subject, after: since == nil ? nil : moment.zxid,
-                        through: min(moment.now, before ?? moment.now),
+                        through: min(moment.now, before ?? moment.now), author: author,
+                        except: except,
                         isShown: { access.mayRead($0, now: moment.present) },
                         forgotten: ForgottenValues(in: moment.present), limit: limit)
                     if since == nil, page.next == nil, case let floor = node.history.floor,
