@@ -22,7 +22,10 @@ package enum ClientCommands {
                 ]),
             CommandGroup(
                 name: "Coordination",
-                subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
+                subcommands: [
+                    LockCommand.self, ElectCommand.self, RegisterCommand.self, LocksCommand.self,
+                    SessionsCommand.self,
+                ]),
             CommandGroup(
                 name: "History",
                 subcommands: [

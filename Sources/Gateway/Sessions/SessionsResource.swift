@@ -194,6 +194,8 @@ extension JSONWriter {
         _ id: SessionID, timeoutMs: Int32, ephemerals: [ZnodePath]?
     ) {
         member("id", id)
+        // As in ZooKeeper, an id begins with the number of the member that has made it.
+        member("node", Int(UInt64(bitPattern: id.rawValue) >> 56))
         member("timeoutMs", timeoutMs)
         member("ephemerals", ephemerals ?? [])
         if ephemerals == nil { member("ephemeralsOmitted", true) }
