@@ -18,7 +18,8 @@ package enum ClientCommands {
             CommandGroup(
                 name: "Configuration",
                 subcommands: [
-                    DiffCommand.self, ApplyCommand.self, ExecCommand.self, RenderCommand.self,
+                    EditCommand.self, DiffCommand.self, ApplyCommand.self, ExecCommand.self,
+                    RenderCommand.self,
                 ]),
             CommandGroup(
                 name: "Coordination",

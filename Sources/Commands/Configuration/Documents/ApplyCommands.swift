@@ -95,11 +95,7 @@ struct SourceOptions: ParsableArguments {
 
     private func currentDocument(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         do {
-            return try Document(
-                await client.send(
-                    Request(
-                        .GET, "/v1/documents", path.path,
-                        ["consistency": "linearizable", "values": "exact"])))
+            return try await client.document(at: path.path)
         } catch  where error.code == "no-node" {
             return Document(children: [])
         }
@@ -108,12 +104,17 @@ struct SourceOptions: ParsableArguments {
 
 struct DiffCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "diff", abstract: "Show what `apply` would change.",
+        commandName: "diff",
+        abstract: "Show what `apply` would change, or how two subtrees differ.",
         discussion: """
             The exit status is 1 if anything differs. Znodes that the source does not have count only \
             with --prune. This needs the same rights as `apply`.
 
+            A source that begins with a slash, and is no file or folder here, is a second subtree. \
+            Then all differences count, and reading is enough.
+
               aviary diff /app app.yaml --prune
+              aviary diff /prod/config /staging/config
             """)
 
     @OptionGroup var source: SourceOptions
@@ -121,12 +122,43 @@ struct DiffCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let preview = Preview(
-            answer: try await source.makeChange(client, approval: .none).preview(client)
-                .json(),
-            options: source.preview)
-        if format.json { output(json: preview.json) } else { preview.show() }
+        let other = try await otherSubtree(client)
+        let rows =
+            if let other {
+                try await SubtreeComparison.rows(from: source.path.path, to: other, client)
+            } else {
+                try await source.makeChange(client, approval: .none).preview(client).json()
+            }
+        let preview = Preview(answer: rows, options: source.preview)
+        if format.json {
+            output(json: preview.json)
+        } else {
+            preview.show(warnsOfDeletions: other == nil)
+        }
         if !preview.isEmpty { Foundation.exit(1) }
+    }
+
+    /// Nil if the source is on this machine.
+    private func otherSubtree(_ client: EnsembleClient) async throws(AviaryError) -> ZnodePath? {
+        guard source.source.count == 1, let name = source.source.first, name.hasPrefix("/"),
+            case let path = ZnodePath(name.hasSuffix("/") ? String(name.dropLast()) : name),
+            path.isValid
+        else { return nil }
+        let isLocal = access(name, F_OK) == 0 || errno != ENOENT
+        guard !isLocal || FolderSource.isFolder(name) else { return nil }
+        let znode = try await DocumentKey.read([path], client)?.first
+        guard isLocal else {
+            if znode?[cell: "code"] == "no-node" {
+                throw AviaryError(.usage, "\(name): No such file or directory, and no such znode")
+            }
+            return path
+        }
+        if znode?["stat"] != nil {
+            printNotice(
+                "\(name) is both a folder and a znode, and this reads the folder. For the znode, pipe `aviary get -r` into `aviary diff PATH - --prune`"
+            )
+        }
+        return nil
     }
 }
 

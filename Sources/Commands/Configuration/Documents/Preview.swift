@@ -84,7 +84,7 @@ struct Preview {
                 }))
     }
 
-    func show() {
+    func show(warnsOfDeletions: Bool = true) {
         Self.show(
             answer[all: "results"], namesOnly: options.namesOnly,
             showProtected: options.showProtected, acl: "its earlier ACL")
@@ -92,7 +92,7 @@ struct Preview {
             printNotice("\(path.string ?? "") is ephemeral, so it stays")
         }
         showSkipped()
-        warn(ofProtected: deletions)
+        if warnsOfDeletions { warn(ofProtected: deletions) }
     }
 
     private func showSkipped() {

@@ -1,0 +1,147 @@
+import ArgumentParser
+import AviaryKit
+import Foundation
+import JSON
+import Jute
+import Text
+
+struct EditCommand: WritingCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "edit", abstract: "Change a value or a subtree in your editor.",
+        discussion: """
+            A subtree opens as YAML, in $VISUAL or $EDITOR. Only the keys that you change are written, in \
+            one transaction. If another client has changed one of them meanwhile, nothing is written, \
+            your text is kept, and the exit status is 65.
+
+              aviary edit /app/config -m 'raise the pool'
+            """)
+
+    @Argument(help: "The znode, or the top of the subtree.") var path: WrittenPath
+    @Flag(help: "Allow keys to change their types.") var retype: Bool = false
+    @OptionGroup var preview: PreviewOptions
+    @OptionGroup var reason: MessageOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let base = try await client.document(at: path.path)
+        let isValue = base.children.isEmpty && base.value != nil && base.kind != .null
+        let text = isValue ? base.value ?? [] : Array((YAMLWriter().text(of: base) + "\n").utf8)
+        guard String(validating: text, as: UTF8.self) != nil else {
+            throw AviaryError(
+                .usage, "\(path.path) is not text. Use `aviary get --raw` and `aviary set`")
+        }
+        let file = try EditedFile(name: isValue ? "value" : "subtree.yaml", content: text)
+        var isKept = false
+        defer { if !isKept { file.remove() } }
+        while true {
+            do {
+                try file.edit()
+                guard try readInput("@" + file.path) != text else { return Self.reportNoChange() }
+                return isValue
+                    ? try await saveValue(in: file, replacing: text, client)
+                    : try await saveDocument(in: file, shown: text, base: base, client)
+            } catch {
+                // A file that cannot be read may still have the text.
+                isKept = (try? readInput("@" + file.path)) != text
+                guard isKept else { throw error }
+                let isOfText = error.kind == .usage || error.code == Self.retypeCode
+                guard isOfText, Self.asksToEditAgain(after: error) else {
+                    throw error.adding(advice: "Your text is in \(file.path).")
+                }
+                isKept = false
+            }
+        }
+    }
+
+    private static let retypeCode: String = "retype"
+
+    private static func reportNoChange() { output(line: "There is nothing to change.") }
+
+    private static func asksToEditAgain(after error: AviaryError) -> Bool {
+        guard isatty(STDIN_FILENO) == 1 else { return false }
+        printNotice("\(error)")
+        _ = writeAll(Array("Edit again? [Y/n] ".utf8), to: STDERR_FILENO)
+        return ["", "y", "yes"].contains(readLine()?.lowercased())
+    }
+
+    private func conflict(of keys: [String]) -> AviaryError {
+        AviaryError(
+            .conflict, code: "precondition-failed",
+            "nothing was changed, because another client has changed \(shortList(keys)) meanwhile")
+    }
+
+    private func saveValue(in file: EditedFile, replacing old: [UInt8], _ client: EnsembleClient)
+        async throws(AviaryError)
+    {
+        var new = try readInput("@" + file.path)
+        // Editors end the last line.
+        if old.last != 0x0A, new.last == 0x0A {
+            new.removeLast(new.dropLast().last == 0x0D ? 2 : 1)
+        }
+        guard new != old else { return Self.reportNoChange() }
+        guard let present = try await DocumentKey.read([path.path], client)?.first,
+            let version = present["stat"]?["version"]?.integer, present.znodeValue ?? [] == old
+        else { throw conflict(of: ["\(path.path)"]) }
+        let write = ValueWrite(
+            path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype)
+        output(
+            line:
+                "Applied as \(try await write.send(new, client).answer.zxid ?? "one transaction").")
+    }
+
+    private func saveDocument(
+        in file: EditedFile, shown: [UInt8], base: Document, _ client: EnsembleClient
+    ) async throws(AviaryError) {
+        let source = Source(
+            source: file.path, format: .yaml, document: nil, keepCase: false, layer: .only)
+        let edited = try await source.read { base }
+        // Both texts go through the same reader, so a key that was not touched cannot differ.
+        let before = try YAMLFile.read(String(decoding: shown, as: UTF8.self))
+        for remark in edited.remarks where !before.remarks.contains(remark) {
+            printNotice("warning: \(remark)")
+        }
+        let difference = DocumentDifference(from: before.document, to: edited.document)
+        guard !difference.changes.isEmpty else { return Self.reportNoChange() }
+        guard !difference.deletes || !difference.storesNull else {
+            throw AviaryError(
+                .usage,
+                "one edit cannot both delete keys and make others null. A key without a value is null; write '' for an empty text"
+            )
+        }
+        let request = Request(
+            .PATCH, "/v1/documents", path.path,
+            ["values": "exact", "prune": difference.storesNull ? "false" : nil]
+        ).with(body: difference.patch.json())
+        // The plan fails if one of its keys changes after the dry run. Earlier changes are found here.
+        let planned = try await client.send(request.with(parameter: "dryRun", "true").repeatable())
+        let conflicts = difference.conflicts(
+            base: base, present: try await client.document(at: path.path))
+        guard conflicts.isEmpty else {
+            throw conflict(of: conflicts.map { $0.label(below: path.path) })
+        }
+        let shownChanges = Preview(answer: try planned.json(), options: preview)
+        guard retype || shownChanges.retypedKeys.isEmpty else {
+            throw AviaryError(
+                .conflict, code: Self.retypeCode,
+                "nothing was changed, because this would change the type of \(shortList(shownChanges.retypedKeys)). Correct the text, or add --retype"
+            )
+        }
+        shownChanges.show()
+        guard !shownChanges.isEmpty else { return Self.reportNoChange() }
+        let tag = try ConfirmedChange.Approval.plan.tag(of: planned)
+        show(
+            edit: try await client.send(request.with(header: "If-Match", tag).fenced().once()),
+            asJSON: false)
+    }
+}
+
+extension EnsembleClient {
+    /// The present state of a subtree, with its types.
+    func document(at path: ZnodePath) async throws(AviaryError) -> Document {
+        try Document(
+            await send(
+                Request(
+                    .GET, "/v1/documents", path, ["consistency": "linearizable", "values": "exact"])
+            ))
+    }
+}
