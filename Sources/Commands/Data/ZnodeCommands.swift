@@ -152,6 +152,8 @@ struct RemoveCommand: WritingCommand {
                 "version": ifVersion.map(String.init),
             ]
         ).fenced()
+        let count =
+            recursive && !format.json && isatty(STDOUT_FILENO) == 1 ? await count(client) : nil
         let progress = ProgressBar("deleting")
         var zxid: String?
         do {
@@ -159,12 +161,30 @@ struct RemoveCommand: WritingCommand {
             zxid = try await client.send(size.inSteps ? request.withLongTimeout() : request.once())
                 .zxid
         } catch  where force && error.kind == .notFound {}
+        if let count, let zxid {
+            let way =
+                size.inSteps ? "rollback \(path.text.quotedForShell) --to TIME" : "undo \(zxid)"
+            output(
+                line:
+                    "Deleted \(count) \(count == 1 ? "znode" : "znodes"). To go back: aviary \(way)"
+            )
+        }
         guard format.json else { return }
         output(
             JSONWriter.object { json in
                 json.member("path", path.path)
                 json.member("zxid", zxid)
             })
+    }
+
+    /// Nil if the subtree cannot be read, which must not keep it from being deleted.
+    private func count(_ client: EnsembleClient) async -> Int64? {
+        do {
+            let request = Request(.GET, "/v1/sizes", path.path, ["limit": "0"])
+            return try await client.send(request, within: .zero).json()["znodes"]?.integer
+        } catch {
+            return nil
+        }
     }
 }
 
