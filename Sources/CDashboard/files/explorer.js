@@ -11,11 +11,16 @@ export function explorer(signal, publicTop) {
   const folders = new Folders(subtrees(), signal)
   const rowHeight = Math.round(2 * parseFloat(getComputedStyle(document.documentElement).fontSize))
   const [list, errors] = [h('div.rows'), h('div')]
-  const tree = h('div.explorer', { role: 'tree', tabindex: 0, 'aria-label': 'Znodes', onscroll: update, onkeydown }, list)
+  const tree = h('div.explorer', { role: 'tree', tabindex: 0, 'aria-label': 'Znodes', onscroll: update, onkeydown, onwheel: stay, ontouchmove: stay, onpointerdown: stay }, list)
   tree.style.setProperty('--row', `${rowHeight}px`)
   /** The znode that the page shows, and the row on which the keys act. */
   let [selected, active] = ['', '']
   let [mustScroll, isLoading, isStale, mustForget] = [false, false, false, false]
+
+  /** The user's own scrolling counts more than the selection. */
+  function stay() {
+    mustScroll = false
+  }
 
   /** The rows that can be seen, with a margin, and the number of the first one. */
   function viewport() {
@@ -30,7 +35,8 @@ export function explorer(signal, publicTop) {
     const top = mustScroll ? rows.indexOf(active) * rowHeight : -1
     if (top >= 0) {
       tree.scrollTop = Math.min(top, Math.max(tree.scrollTop, top + rowHeight - tree.clientHeight))
-      mustScroll = false
+      // Folders above the row may still be loading, and would push it out of sight.
+      mustScroll = isLoading
     }
     const { first, shown } = viewport()
     list.style.paddingTop = `${first * rowHeight}px`
@@ -112,6 +118,7 @@ export function explorer(signal, publicTop) {
       }
     }
     isLoading = false
+    if (mustScroll) draw()
   }
 
   for (const top of folders.tops) follow(top, signal, async () => void load(), () => {})
