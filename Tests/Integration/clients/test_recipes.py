@@ -1,5 +1,6 @@
 """Every program of docs/guides/recipes.md does what the page says, also during failures."""
 
+import re
 import time
 
 import pytest
@@ -14,6 +15,7 @@ LANGUAGES = ["sh", "python", "js"]
 CONFIGURATION, REGISTER, DISCOVER = "Configuration", "Register", "Discover"
 NIGHTLY, ELECTION = "A nightly job under a lock", "Leader election"
 ADD, WORK, COUNTER = "Add a job", "Do the jobs", "A counter"
+PARALLEL = "Do the jobs in parallel"
 
 # No session lives longer than this without a renewal: its timeout, and two ticks.
 SESSION_SECONDS = 12
@@ -66,7 +68,7 @@ def _until(condition, what):
 
 
 def test_every_recipe_is_short_and_has_all_languages():
-    tested = [CONFIGURATION, REGISTER, DISCOVER, NIGHTLY, ELECTION, ADD, WORK, COUNTER]
+    tested = [CONFIGURATION, REGISTER, DISCOVER, NIGHTLY, ELECTION, ADD, WORK, PARALLEL, COUNTER]
     assert [block.heading for block in documents.blocks(PAGE)] == [SETUP, *tested]
     for heading in tested:
         for language in LANGUAGES:
@@ -214,6 +216,31 @@ def test_the_queue_keeps_the_order_and_loses_no_job(ensemble, start):
     add(jobs[5:])
     _until(is_empty, "the second worker takes over")
     assert (first.lines(), second.lines()) == (done[:5], done[5:])
+
+
+def test_parallel_workers_share_the_jobs_and_outlast_a_death(ensemble, start):
+    def hanging(text):
+        waits = {"sh": "; sleep 600", "py": '; time.sleep(600)', "js": "; await sleep(600_000)"}
+        language = "js" if "console" in text else "py" if "import" in text else "sh"
+        edited, count = re.subn(r"  (#|//) Do the job here\.", waits[language], text)
+        assert count == 1
+        return edited
+
+    def names(path):
+        return _read(ensemble, children(path)).get("children", [])
+
+    jobs = [f"doing resize {number}" for number in range(9)]
+    for number in range(9):
+        _write(ensemble, f"/queue/job-{number}", f"resize {number}")
+    doomed = start(PARALLEL, edit=hanging).prints(jobs[0])
+    others = [start(PARALLEL) for _ in range(2)]
+    _until(lambda: names("/queue") == ["job-0"], "the others do all but the claimed job")
+    assert sorted(line for each in others for line in each.lines()) == jobs[1:]
+    doomed.kill()
+    _until(lambda: names("/queue") == [], "another worker does the dead one's job")
+    assert sorted(line for each in others for line in each.lines()) == jobs
+    _until(lambda: names("/claims") == [], "no claim is left")
+    assert [each.status() for each in others] == [None, None]
 
 
 class TestTheCounter:
