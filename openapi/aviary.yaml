@@ -616,19 +616,23 @@ paths:
     get:
       tags: [data]
       operationId: searchNames
-      summary: Find the znodes below a path by their names.
+      summary: Find the znodes below a path by their names or values.
       description: |
         Parents come before their children. A page ends after about 60,000 znodes were looked at, so
         it can be empty and still have a `next`. Each page shows the state of its own moment.
       parameters:
         - name: name
           in: query
-          required: true
           description: >-
             A part of a name, or a whole name in which `*` stands for anything. The case of ASCII
-            letters does not matter.
+            letters does not matter. It is required without `value`.
           schema: {type: string, minLength: 1, maxLength: 256}
           example: host
+        - name: value
+          in: query
+          description: >-
+            A part of a value, in any case of ASCII letters. The path itself is searched too.
+          schema: {type: string, minLength: 1, maxLength: 256}
         - name: limit
           in: query
           description: >-
@@ -1268,6 +1272,16 @@ paths:
             Only transactions after this cursor, zxid or time are listed. By default, as far back as
             this node's history reaches.
           schema: {type: string}
+        - name: author
+          in: query
+          description: >-
+            Only the transactions of this client. With `author` or `except`, a page can be empty and
+            still have a `next`.
+          schema: {type: string}
+        - name: except
+          in: query
+          description: A subtree below `path` to leave out. Can be repeated.
+          schema: {type: array, items: {$ref: '#/components/schemas/Path'}}
         - name: limit
           in: query
           description: |
@@ -1306,6 +1320,7 @@ paths:
                     properties:
                       after: {$ref: '#/components/schemas/Zxid'}
                       time: {type: [integer, 'null'], format: int64, description: The time of the first change that it has.}
+                      fetching: {type: boolean, description: Present while it gets earlier history from another member.}
                   next:
                     description: Null if this is the last page.
                     oneOf: [{$ref: '#/components/schemas/Cursor'}, {type: 'null'}]
@@ -1319,6 +1334,67 @@ paths:
         '410': {$ref: '#/components/responses/HistoryGone'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/copies:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    post:
+      tags: [data]
+      operationId: copySubtree
+      summary: Copy or move a znode and all below it, in one transaction.
+      description: |
+        Values, types, modes and ACLs stay, and a queue keeps its counter. The new path must not exist;
+        its missing parents are created. A copy leaves out ephemerals, and lists them in `skipped`. The
+        move of a subtree with an ephemeral gets 409 `in-use`.
+      parameters:
+        - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example: {from: /example, to: /example-copy}
+            schema:
+              type: object
+              required: [from, to]
+              additionalProperties: false
+              properties:
+                from: {$ref: '#/components/schemas/Path'}
+                to: {$ref: '#/components/schemas/Path'}
+                move: {type: boolean, default: false, description: Also deletes the source.}
+                acl:
+                  description: >-
+                    What happens to open znodes if the new folder is protected. Without it, the
+                    response is then 409 `open-acl`.
+                  enum: [keep, inherit]
+      responses:
+        '200':
+          description: What has changed.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Edit'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
 
   /v1/undo:
     parameters:
@@ -1736,11 +1812,24 @@ paths:
     get:
       tags: [cluster]
       operationId: readTimeline
-      summary: The last hour of the ensemble, with its outages, its load and each member's role.
+      summary: Up to a week of the ensemble, with its outages, its load, each member's role and people's changes.
       description: |
-        Each node keeps this in memory. A node that has restarted, or was paused or cut off, asks
-        another member for what it has missed, a few seconds after it has a leader again. Times are
-        milliseconds since 1970, by this node's clock.
+        Each node keeps this in a file of its own. A node that has restarted, or was paused or cut off,
+        asks another member for what it has missed, a few seconds after it has a leader again. Times are
+        milliseconds since 1970, by this node's clock; those of `changes` are by the leader's.
+
+        A long period is coarser: samples are longer, short spans are left out, and frequent elections
+        and changes merge.
+      parameters:
+        - name: since
+          in: query
+          description: A time, or an age such as `1d`. The default is an hour ago.
+          schema: {type: string}
+          example: 1d
+        - name: until
+          in: query
+          description: A time or an age. The default is now.
+          schema: {type: string}
       responses:
         '200':
           description: Each list begins with its oldest entry.
@@ -4419,7 +4508,7 @@ components:
           items: {$ref: '#/components/schemas/Path'}
         skipped:
           description: >-
-            The deleted ephemerals that an undo does not bring back. Missing if there are none, and in
+            The ephemerals that an undo does not bring back, or a copy leaves out. Missing if there are none, and in
             the response to a repeated request.
           type: array
           items: {$ref: '#/components/schemas/Path'}
@@ -4472,7 +4561,7 @@ components:
           description: Null if this is the last page.
           type: [string, 'null']
         hidden:
-          description: How many znodes have children that an ACL hides from the client.
+          description: How many znodes have children, or a searched value, that an ACL hides from the client.
           type: integer
     Sizes:
       type: object
@@ -4943,6 +5032,7 @@ components:
       required: [id, timeoutMs, ephemerals]
       properties:
         id: {$ref: '#/components/schemas/SessionID'}
+        node: {type: integer, description: The member that has opened it.}
         timeoutMs: {type: integer, format: int32}
         ephemerals:
           type: array
@@ -4965,6 +5055,7 @@ components:
         zxid: {$ref: '#/components/schemas/Zxid'}
         type: {$ref: '#/components/schemas/EventType'}
         path: {$ref: '#/components/schemas/Path'}
+        time: {type: integer, format: int64, description: 'For `deleted` and `acl`, whose stat does not tell the time.'}
         stat:
           description: The stat right after the event. Missing for `deleted`.
           $ref: '#/components/schemas/Stat'
@@ -5227,6 +5318,24 @@ components:
       required: [samples, incidents]
       properties:
         now: {type: integer, format: int64}
+        from: {type: integer, format: int64, description: The beginning of the period.}
+        changes:
+          description: The transactions that people have probably made. The history has their details.
+          type: array
+          items:
+            type: object
+            required: [time, kind, zxid]
+            properties:
+              time: {type: integer, format: int64}
+              kind:
+                description: >-
+                  `apply` (any write of a document), `undo`, `rollback`, `import`, `copy`, `move`,
+                  `deletion` (of a folder with ten znodes or more), `members`, or `message` for another
+                  write with a message.
+                type: string
+              zxid: {$ref: '#/components/schemas/Zxid'}
+              count: {type: integer, description: 'Present if several have merged. `time` and `zxid` are those of the last.'}
+              firstTime: {type: integer, format: int64, description: Present with `count`.}
         outages:
           description: >-
             Each time of at least half a second without a leader. It begins when the last leader and a
@@ -5244,6 +5353,11 @@ components:
                   Whether the node that saw it reached no quorum. While such an outage lasts, the other
                   members may have a leader. If they had one, the node drops the outage afterwards.
                 type: boolean
+              blackout:
+                description: >-
+                  Present if too few nodes were running to see it. It begins with their last sign of
+                  life, which in an idle ensemble can be a minute before their end.
+                type: boolean
         elections:
           description: Each change of the leader, also a planned one.
           type: array
@@ -5253,6 +5367,8 @@ components:
             properties:
               time: {type: integer, format: int64}
               leader: {type: integer, format: int64}
+              count: {type: integer, description: Present if several have merged.}
+              firstTime: {type: integer, format: int64, description: Present with `count`.}
         lanes:
           description: What each member has done. Nothing is known of a time between two spans.
           type: array
@@ -5275,7 +5391,7 @@ components:
                         synchronizes), `down` or `held`.
                       type: string
         unknown:
-          description: The parts of the last hour that this node cannot tell.
+          description: The parts of the period that this node cannot tell.
           type: array
           items:
             type: object
@@ -5283,9 +5399,10 @@ components:
             properties:
               from: {type: integer, format: int64}
               to: {type: integer, format: int64}
+        sampleMs: {type: integer, description: 'The length of a sample: 5 s for an hour, 150 s for a day, and 15 min for a week.'}
         samples:
           description: >-
-            One for each five seconds. The rates are means for all nodes together, rounded up. The
+            The rates are means for all nodes together, rounded up. The
             other figures are the highest ones.
           type: array
           items:
@@ -5303,14 +5420,14 @@ components:
               sessions: {type: integer}
               diskPercent: {type: [integer, 'null']}
         incidents:
-          description: The last 200. A failure has the time at which its member was last heard.
+          description: At most 200; the oldest of the most frequent kind are left out. A failure has the time at which its member was last heard.
           type: array
           items:
             type: object
             required: [time, kind, member, text]
             properties:
               time: {type: integer, format: int64}
-              kind: {type: string, description: '`election`, `failure`, `repair` or `alarm`.'}
+              kind: {type: string, description: '`election`, `failure`, `repair`, `alarm` or `members`.'}
               member: {type: [integer, 'null']}
               text: {type: string}
     PendingLoss:
@@ -5390,6 +5507,11 @@ components:
           type: string
           enum: [ok, attention, down]
         healthy: {type: boolean, description: Whether there is a leader with a quorum.}
+        unchecked:
+          description: >-
+            Present if the node cannot check your token, because it has no leader. Only `condition`,
+            `healthy` and `advice` are then filled in, and a long poll gets 503.
+          type: boolean
         electing:
           description: >-
             Present in the first 5 s without a leader, unless too many voters are known to have failed.
@@ -5397,7 +5519,7 @@ components:
         failureTolerance:
           type: integer
           description: How many more voters may fail before there is no quorum.
-        znodes: {type: integer}
+        znodes: {type: integer, description: Without the root and the system's znodes.}
         sessions: {type: integer, description: Includes one session of each node.}
         members:
           type: array
