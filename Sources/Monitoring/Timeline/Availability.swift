@@ -178,7 +178,14 @@ struct Availability: Sendable {
         func isTaken(_ election: Tally<PeerID>.Entry) -> Bool {
             periods.contains { $0 ~= election.times.upperBound }
         }
-        elections.removeAll(where: isTaken)
+        // At the end of its own outage, this node has taken the others' old leader for a new one.
+        let ends = Set(periods.map(\.upperBound))
+        elections.removeAll { [lanes] election in
+            let time = election.times.upperBound
+            return isTaken(election)
+                || ends.contains(time)
+                    && lanes[election.detail]?.spans(in: time - 1..<time).first?.value == .leading
+        }
         for election in account.elections where isTaken(election) { elections.add(election) }
         return periods
     }

@@ -58,16 +58,21 @@ struct Track<Value: TrackValue>: Sendable {
     /// Gives the time of the spans that are shortest for their age to the spans before them.
     mutating func coarsen(to count: Int) {
         guard spans.count > count, let present = spans.last else { return }
-        let weights = spans.dropLast().map { span in
+        var weights = spans.dropLast().map { span in
             let age = Double(present.period.upperBound - span.period.upperBound)
             return Double(span.period.count) * (span.value.isFailure ? 1_000 : 1) / age.squareRoot()
+        }
+        // The span after a failure stays as long as the failure does, or its time would be unknown.
+        for index in weights.indices.dropFirst() where spans[index - 1].value.isFailure {
+            weights[index] = max(weights[index], weights[index - 1])
         }
         let dropped = Set(
             weights.indices.sorted { (weights[$0], $0) < (weights[$1], $1) }
                 .prefix(spans.count - count))
         var kept: [Span] = []
         for (index, span) in spans.enumerated() {
-            if !dropped.contains(index) {
+            // The first span has none before it.
+            if !dropped.contains(index) || index == 0 {
                 kept.append(span)
             } else if let last = kept.last, !last.value.isFailure,
                 last.period.upperBound == span.period.lowerBound
