@@ -24,7 +24,7 @@ struct WriteSummaryTextTests {
         let changes = try paths.map { try JSONParser.parse(Array(#"{"path":"\#($0)"}"#.utf8)) }
         #expect(
             WriteSummary.notice(ofCutHistory: changes)
-                == "there are more changes than these 28. Most frequent: /beat (18), /a/* (9). Name a narrower path, or raise --limit."
+                == "there are more changes than these 28. Most frequent: /beat (18), /a/* (9). Name a narrower path, use --except or --author, or raise --limit."
         )
     }
 }

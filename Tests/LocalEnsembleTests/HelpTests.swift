@@ -40,11 +40,9 @@ import Testing
 
     private static let commands = Aviary.configuration.subcommands.map { $0._commandName }
 
-    @Test(arguments: ["mv", "cp", "rename"])
-    func `a word for moving leads to export and import`(word: String) {
-        let message = UnknownCommand.message(for: word, commands: Self.commands)
-        #expect(message.contains("`aviary export FROM | aviary import TO -`"))
-        #expect(!message.contains("rm"))
+    @Test(arguments: [("move", "mv"), ("rename", "mv"), ("copy", "cp")])
+    func `a word for moving or copying leads to its command`(word: String, command: String) {
+        #expect(UnknownCommand.message(for: word, commands: Self.commands).contains("`\(command)`"))
     }
 
     @Test(arguments: ["vm", "r", "arm", "forgot", "redo", "und", "rolback", "restor"])
