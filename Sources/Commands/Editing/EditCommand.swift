@@ -120,6 +120,7 @@ struct EditCommand: WritingCommand {
             throw conflict(of: conflicts.map { $0.label(below: path.path) })
         }
         let shownChanges = Preview(answer: try planned.json(), options: preview)
+        try shownChanges.refuseExposure(mayHaveNewValue: true)
         guard retype || shownChanges.retypedKeys.isEmpty else {
             throw AviaryError(
                 .conflict, code: Self.retypeCode,

@@ -121,6 +121,15 @@ sys.exit({status})
         assert edit(pin, ("5678", "1"), meanwhile=[("set", pin, "2")]).returncode == 65
         assert read(running, f"{top}/config/db")["pin"] == "2"
 
+    def test_a_renamed_secret_does_not_become_open(self, running, top, edit, tmp_path):
+        protect(running, f"{top}/config/db/pin")
+        assert "aviary mv" in refused(edit(f"{top}/config", ("pin:", "code:"), ("1234", "5")))
+        source = tmp_path / "db.json"
+        source.write_text('{"code":"1234"}')
+        applied = running.command("apply", f"{top}/config/db", source, "--prune", "-y")
+        assert "aviary mv" in refused(applied)
+        assert read(running, f"{top}/config") == CONFIG
+
     def test_null_is_a_value(self, running, top, edit):
         succeeded(edit(f"{top}/config", ("color: blue", "color: null")))
         assert read(running, f"{top}/config") == CONFIG | {"color": None}

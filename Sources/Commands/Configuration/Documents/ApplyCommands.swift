@@ -194,6 +194,7 @@ struct ApplyCommand: WritingCommand {
             [isAllowed = retype, yes, options = source.preview, top = source.path.path] answer
                 async throws(AviaryError) in
             let preview = Preview(answer: answer, options: options)
+            try preview.refuseExposure(mayHaveNewValue: false)
             let used = try await (preview.emptiedQueues + preview.rewoundCounters(client)).filter {
                 $0 != top
             }

@@ -18,6 +18,26 @@ struct Preview {
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
+    /// Refuses to rename a protected key in an open folder, which would show its value to all.
+    ///
+    /// - Parameter mayHaveNewValue: Whether any new open key counts, and not only one with the same value.
+    func refuseExposure(mayHaveNewValue: Bool) throws(AviaryError) {
+        let secrets = deletions.filter { $0["protected"] == .bool(true) && $0["old"] != .text("") }
+        guard let secret = secrets.first else { return }
+        let exposed = answer[all: "results"].first { row in
+            guard row["protected"] != .bool(true), let new = row["new"], new != .text("") else {
+                return false
+            }
+            return mayHaveNewValue && row[cell: "op"] == "create"
+                || secrets.contains { $0["old"] == new }
+        }
+        guard let exposed else { return }
+        throw AviaryError(
+            .conflict,
+            "nothing was changed: this deletes the protected \(secret.previewLabel), and \(exposed.previewLabel) would be open to all. Rename a secret with `aviary mv`, which keeps its ACL. Otherwise delete it first"
+        )
+    }
+
     /// The folders that lose sequential children.
     var emptiedQueues: [ZnodePath] {
         let paths = deletions.map { ZnodePath($0["path"]?.string ?? "/") }
