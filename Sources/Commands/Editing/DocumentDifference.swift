@@ -73,7 +73,9 @@ struct DocumentDifference {
     }
 
     /// Whether a key is deleted, and whether one becomes `null`. A merge patch spells both alike.
-    var deletes: Bool { changesOfValues.contains { $0.new == nil } }
+    var deletes: Bool {
+        changes.contains { $0.new == nil || $0.old?.children.isEmpty == false }
+    }
     var storesNull: Bool { changesOfValues.contains { $0.new?.kind == .null } }
 
     /// The merge patch that makes these changes, and no others.

@@ -24,7 +24,7 @@ struct EditCommand: WritingCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let base = try await client.document(at: path.path)
-        let isValue = base.children.isEmpty && base.value != nil && base.kind != .null
+        let isValue = base.children.isEmpty && base.value != nil
         let text = isValue ? base.value ?? [] : Array((YAMLWriter().text(of: base) + "\n").utf8)
         guard String(validating: text, as: UTF8.self) != nil else {
             throw AviaryError(

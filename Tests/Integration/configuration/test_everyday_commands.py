@@ -133,6 +133,9 @@ sys.exit({status})
     def test_null_is_a_value(self, running, top, edit):
         succeeded(edit(f"{top}/config", ("color: blue", "color: null")))
         assert read(running, f"{top}/config") == CONFIG | {"color": None}
+        succeeded(edit(f"{top}/config/color", ("", "red")))
+        succeeded(edit(f"{top}/config", ("color: red", "color: {x: null}"), options=["--retype"]))
+        assert read(running, f"{top}/config") == CONFIG | {"color": {"x": None}}
 
 
 class TestCopyAndMove:
