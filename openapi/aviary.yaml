@@ -623,15 +623,16 @@ paths:
       parameters:
         - name: name
           in: query
+          required: true
           description: >-
             A part of a name, or a whole name in which `*` stands for anything. The case of ASCII
-            letters does not matter. It is required without `value`.
+            letters does not matter.
           schema: {type: string, minLength: 1, maxLength: 256}
           example: host
         - name: value
           in: query
           description: >-
-            A part of a value, in any case of ASCII letters. The path itself is searched too.
+            Only znodes whose value has this part, in any case of ASCII letters. The path itself is searched too.
           schema: {type: string, minLength: 1, maxLength: 256}
         - name: limit
           in: query

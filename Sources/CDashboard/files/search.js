@@ -32,7 +32,7 @@ export function searchBox(tree, pageSignal) {
 
 /**
  * Yields pages of the paths whose last name or value matches.
- * @param {{ name?: string, value?: string }} wanted
+ * @param {{ name: string, value?: string }} wanted
  * @param {AbortSignal} signal
  * @param {Map<string, string>} [labels] Gets the real names of escaped keys.
  * @returns {AsyncGenerator<string[]>}
@@ -104,7 +104,7 @@ async function searchPaths(text, signal) {
 async function searchValues(text, signal) {
   /** @type {string[]} */
   const paths = []
-  for await (const page of pathsWith({ value: text }, signal)) {
+  for await (const page of pathsWith({ name: '*', value: text }, signal)) {
     if (paths.push(...page) > mostMatches) break
   }
   const znodes = await readZnodes(paths.slice(0, mostMatches + 1), { signal })

@@ -18,16 +18,16 @@ struct SearchResource: Sendable {
 
     func search(_ call: Call) throws(Problem) -> Reply {
         let value = try call.query.text("value", isASCII: false)
-        guard let text = try call.query.text("name", isASCII: false) ?? value.map({ _ in "*" }),
+        guard let text = try call.query.text("name", isASCII: false),
             text.utf8.count <= 256, value?.utf8.count ?? 0 <= 256
         else {
             throw Problem(
                 .badParameter,
-                "Send name, with a part of a name or a pattern with *, or value, with a part of a value. Each has at most 256 bytes."
+                "The parameter name must be a part of a name, or a pattern with *. To search only values, send name=*. Both name and value have at most 256 bytes."
             )
         }
         let pattern = NamePattern(text)
-        let wanted = value.map { $0.utf8.map(lowercased) }
+        let wanted = value.map(ValuePattern.init)
         let isFirstPage = !call.query.contains("cursor")
         let limit = Int(try call.query.integer("limit", in: 1...10_000) ?? 1_000)
         let cursor =
@@ -52,7 +52,7 @@ struct SearchResource: Sendable {
                     return false
                 }
                 work += Int(tree.stat(of: znode).dataLength)
-                return tree.withData(of: znode) { $0.map { contains(wanted, in: $0) } ?? false }
+                return tree.withData(of: znode) { $0.map(wanted.matches) ?? false }
                     && !SystemPath.isPrivate(tree.path(of: znode))
                     && DocumentNote(tree.data(of: znode) ?? [])?.data.isEmpty != false
             }
@@ -190,13 +190,34 @@ private struct SubtreeIterator {
     }
 }
 
-/// Whether a value has a text that is in lower case. The case of the value's ASCII letters does not matter.
-private func contains(_ text: [UInt8], in value: UnsafeRawBufferPointer) -> Bool {
-    guard let first = text.first else { return true }
-    guard value.count >= text.count else { return false }
-    return (0...value.count - text.count).contains { start in
-        lowercased(value[start]) == first
-            && text.indices.allSatisfy { lowercased(value[start + $0]) == text[$0] }
+/// A part of a value. The case of ASCII letters does not matter.
+///
+/// This is the search of Knuth, Morris and Pratt, so no pattern makes it slower than linear.
+private struct ValuePattern: Sendable {
+    private let text: [UInt8]
+    /// For each length of a match, the next shorter match that ends in the same place.
+    private var shorter: [Int] = [0, 0]
+
+    init(_ value: String) {
+        text = value.utf8.map(lowercased)
+        for byte in text.dropFirst() {
+            shorter.append(extend(shorter[shorter.count - 1], by: byte))
+        }
+    }
+
+    private func extend(_ length: Int, by byte: UInt8) -> Int {
+        var length = length
+        while length > 0, text[length] != byte { length = shorter[length] }
+        return text[length] == byte ? length + 1 : 0
+    }
+
+    func matches(_ value: UnsafeRawBufferPointer) -> Bool {
+        var length = 0
+        for byte in value {
+            if length == text.count { break }
+            length = extend(length, by: lowercased(byte))
+        }
+        return length == text.count
     }
 }
 

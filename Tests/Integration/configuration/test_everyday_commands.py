@@ -237,6 +237,8 @@ def test_values_are_found(running, top):
     found = running.command("find", top, "--value", "pg-prod")
     assert found.stdout == f"{top}/url\n" and "ACLs hide" in found.stderr
     assert succeeded(running.command("find", f"{top}/url", "--value", "5432")) == f"{top}/url"
+    running.http.put(znode(f"{top}/echo"), "aabaabaac").expect(201)
+    assert succeeded(running.command("find", top, "--value", "aabaac")) == f"{top}/echo"
     # The types of keys are noted in their folder, but are not its value.
     assert succeeded(running.command("find", top, "--value", "string")) == ""
 
