@@ -43,7 +43,7 @@ final class Call: Sendable {
     /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
     let actsForOwner = Atomic(false)
     /// What the audit line of a planned change says besides the URL.
-    let subject = Mutex<(subtree: ZnodePath, isDryRun: Bool)?>(nil)
+    let subject = Mutex<(subtree: ZnodePath, movedFrom: ZnodePath?, isDryRun: Bool)?>(nil)
     /// When the body was complete.
     let receivedAt: Uptime
     /// When the request began to wait for other members; nil if it has not.
@@ -176,8 +176,8 @@ final class Call: Sendable {
         answerMemory.withLock { $0 = memory }
     }
 
-    func setAuditSubject(subtree: ZnodePath, isDryRun: Bool) {
-        subject.withLock { $0 = (subtree, isDryRun) }
+    func setAuditSubject(subtree: ZnodePath, movedFrom: ZnodePath? = nil, isDryRun: Bool) {
+        subject.withLock { $0 = (subtree, movedFrom, isDryRun) }
     }
 
     /// Ends a long request whose client has lost the rights with which the request began.

@@ -55,7 +55,8 @@ struct MoveCommand: WritingCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "mv", abstract: "Move or rename a znode and all below it, in one transaction.",
         discussion: """
-            Types and ACLs stay. A subtree with an ephemeral, such as a held lock, cannot be moved.
+            Types and ACLs come along, but a quota stays at its path. A subtree with an ephemeral, such as \
+            a held lock, cannot be moved.
 
               aviary mv /app/db/hots /app/db/host
             """)

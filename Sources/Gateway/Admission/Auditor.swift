@@ -85,6 +85,9 @@ package final class Auditor: Sendable {
             }
             if let subject = call?.subject.withLock({ $0 }) {
                 json.member("subtree", Self.auditText(subject.subtree.bytes))
+                if let source = subject.movedFrom {
+                    json.member("movedFrom", Self.auditText(source.bytes))
+                }
                 json.member("dryRun", subject.isDryRun)
             }
             if isPartial { json.member("applied", true) }

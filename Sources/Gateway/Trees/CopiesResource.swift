@@ -22,7 +22,8 @@ struct CopiesResource: Sendable {
         let copy = SubtreeCopy(
             from: try ZnodePath.parse(from), to: try ZnodePath.parse(to),
             isMove: try body.flag("move"), openACLs: rule)
-        call.setAuditSubject(subtree: copy.source, isDryRun: false)
+        call.setAuditSubject(
+            subtree: copy.destination, movedFrom: copy.isMove ? copy.source : nil, isDryRun: false)
         return editor.answer(call, for: copy.isMove ? .move : .copy, isDryRun: false, copy.plan)
     }
 }
