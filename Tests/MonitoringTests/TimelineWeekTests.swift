@@ -154,6 +154,14 @@ import Testing
         #expect(writes == [0, 60, 120, 131, 136, 141])
     }
 
+    @Test func `a stream of routine changes is no reason to write the file`() {
+        var timeline = Timeline(of: 1)
+        let seconds: [Int64] = Array(600..<900) + [2_000]
+        timeline.record(
+            seconds.map { ChangeMark(kind: .apply, time: $0 * 1_000, zxid: Zxid(rawValue: $0)) })
+        #expect(timeline.version == 2)
+    }
+
     @Test func `the last report of a dead leader does not elect it again`() throws {
         var node = Watcher(3)
         node.see(Self.calm, until: 10)

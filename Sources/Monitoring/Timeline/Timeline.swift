@@ -36,6 +36,7 @@ package struct Timeline: Sendable {
     private var availability: Availability = Availability()
     private var changes: ChangeLog = ChangeLog()
     private var markCount: Int = 0
+    private var lastRoutineMinute: Int64 = 0
     private var quorum: QuorumVerifier?
     private var lastRecord: Int64?
     /// The end of this node's last pause. It has heard nobody before that, so it dates no failure earlier.
@@ -76,8 +77,16 @@ package struct Timeline: Sendable {
     package var version: Int { incidents.version + markCount }
 
     package mutating func record(_ marks: [ChangeMark]) {
-        for mark in marks { changes.add(mark) }
-        markCount += marks.count
+        for mark in marks {
+            changes.add(mark)
+            guard mark.kind == .apply || mark.kind == .message else {
+                markCount += 1
+                continue
+            }
+            // A program that writes documents all day must not keep the file's writer busy.
+            if mark.time / SaveSchedule.idleMs - lastRoutineMinute > 1 { markCount += 1 }
+            lastRoutineMinute = mark.time / SaveSchedule.idleMs
+        }
     }
 
     package mutating func record(_ view: ClusterView, at time: Int64) {
