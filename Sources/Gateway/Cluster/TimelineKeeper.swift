@@ -12,6 +12,20 @@ import Synchronization
 ///
 /// A damaged or unwritable file costs only the timeline.
 final class TimelineKeeper: Sendable {
+    private struct SavedFile: Sendable {
+        let json: JSONValue
+        let lastWrite: Int64?
+        let readAt: Duration
+
+        var time: Int64 { json["now"]?.integer ?? 0 }
+
+        func timeline(of node: PeerID, startedAt: Int64) -> Timeline? {
+            Timeline(saved: json, of: node, lastWrite: lastWrite, startedAt: startedAt)
+        }
+    }
+
+    /// After a power failure, a machine's clock can be behind until NTP has set it.
+    private static let timeForClock: Duration = .seconds(600)
     private static let fileName: String = "aviary-timeline"
     /// The timeline's limits keep its file far below this size.
     private static let maxFileBytes: Int = 5_000_000
@@ -22,6 +36,8 @@ final class TimelineKeeper: Sendable {
     private let path: String
     private let logger: Logger
     private let state: Mutex<Timeline>
+    /// The file, while it is from the future. It is not replaced during that time.
+    private let fileAhead: Mutex<SavedFile?>
     private let schedule: Mutex<SaveSchedule> = Mutex(SaveSchedule())
     /// Writes the file, so that a slow disk delays nothing else.
     private let writer: DispatchQueue = DispatchQueue(label: "aviary.timeline", qos: .utility)
@@ -39,25 +55,41 @@ final class TimelineKeeper: Sendable {
         self.logger = logger
         let path = directory + "/" + Self.fileName
         self.path = path
-        var timeline: Timeline?
+        var saved: SavedFile?
         do {
-            timeline = try Self.load(path, on: disk, for: node)
+            saved = try Self.load(path, on: disk, for: node)
         } catch {
             logger.warning("the timeline begins anew, because \(path) is unusable: \(error)")
         }
-        state = Mutex(timeline ?? Timeline(of: node.id))
+        state = Mutex(
+            saved?.timeline(of: node.id, startedAt: node.startedAt) ?? Timeline(of: node.id))
+        fileAhead = Mutex(saved.flatMap { $0.time > node.wallClock + 10_000 ? $0 : nil })
     }
 
     /// Nil without a file, and for the file of another member, whose data were copied.
     private static func load(_ path: String, on disk: any Disk, for node: any NodeInterface) throws
-        -> Timeline?
+        -> SavedFile?
     {
         guard try disk.exists(path) else { return nil }
-        let saved = try JSONParser.parse(disk.open(path, .read).read(maxFileBytes, at: 0))
-        guard saved["member"]?.integer == node.id else { return nil }
-        return Timeline(
-            saved: saved, of: node.id, lastWrite: timeOfLastWrite(in: node.history),
-            startedAt: node.startedAt)
+        let json = try JSONParser.parse(disk.open(path, .read).read(maxFileBytes, at: 0))
+        guard json["member"]?.integer == node.id else { return nil }
+        return SavedFile(
+            json: json, lastWrite: timeOfLastWrite(in: node.history), readAt: node.steadyTime)
+    }
+
+    /// Takes the file's timeline again if the clock has been set right since the start.
+    private func checkClock() {
+        guard let saved = fileAhead.withLock({ $0 }) else { return }
+        let uptime = node.steadyTime - saved.readAt
+        if node.wallClock >= saved.time,
+            let timeline = saved.timeline(
+                of: node.id, startedAt: node.wallClock - uptime.milliseconds)
+        {
+            state.withLock { $0 = timeline }
+        } else if uptime < Self.timeForClock {
+            return
+        }
+        fileAhead.withLock { $0 = nil }
     }
 
     /// Nil if the history does not tell, or not within a second.
@@ -80,6 +112,7 @@ final class TimelineKeeper: Sendable {
     var timeline: Timeline { state.withLock { $0 } }
 
     func record(_ view: ClusterView) {
+        checkClock()
         let marks = node.takeChangeMarks()
         state.withLock { timeline in
             timeline.record(view, at: node.wallClock)
@@ -129,6 +162,7 @@ final class TimelineKeeper: Sendable {
     }
 
     private func write() {
+        guard fileAhead.withLock({ $0 == nil }) else { return }
         let content = JSONWriter.line { json in
             json.member("member", node.id)
             timeline.write(to: &json, now: node.wallClock, since: 0, detail: .whole)

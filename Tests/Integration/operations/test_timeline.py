@@ -5,10 +5,13 @@ import time
 
 import pytest
 from harness.client import document, znode
+from harness.clock import Clock
 from harness.managed import succeeded
 from harness.recommended import start
 from harness.single import node as node
 from harness.waiting import eventually
+
+DAY = 86_400_000
 
 
 def timeline(member):
@@ -85,6 +88,24 @@ def test_a_damaged_or_unwritable_file_costs_only_the_timeline(node):
     node.serve().http.put(document("/app"), {"a": 2}).expect(200)
     eventually(lambda: "timeline cannot be saved" in node.process.output(), "it warns")
     eventually(lambda: kinds(node.http.get("/v1/cluster/timeline").json) == ["apply"], "it goes on")
+
+
+def test_a_start_before_the_clock_is_set_loses_nothing(node, faults, tmp_path):
+    clock = Clock(tmp_path / "clock", faults)
+    clock.set_ahead(DAY)
+    node.process._env.update(clock.variables)
+    node.serve().http.put(znode("/key"), "x").expect(201)
+
+    def story():
+        return [each["text"] for each in node.http.get("/v1/cluster/timeline").json["incidents"]]
+
+    eventually(lambda: story() == ["Node 1 leads."], "it has a story")
+    node.stop()
+    clock.set_ahead(0)
+    node.start().wait_ready()
+    eventually(lambda: "Node 1 leads." in story(), "it records by the wrong clock")
+    clock.set_ahead(DAY)
+    eventually(lambda: story()[:2] == ["Node 1 leads.", "Node 1 is back."], "it has the old story")
 
 
 def test_the_status_counts_only_the_clients_znodes(node):
