@@ -84,7 +84,7 @@ struct SessionsCommand: AdministrativeCommand {
         {
             let paths = session[all: "ephemerals"].compactMap(\.string)
             if paths.contains(where: { ZnodePath($0).parent == SystemPath.nodes }) { continue }
-            let author = try await author(of: session, paths.first, client)
+            let author = try await author(of: paths.first, client)
             if format.json, case .object(let object) = session {
                 let name = author.map { JSONValue.text($0) } ?? .null
                 output(
@@ -105,13 +105,26 @@ struct SessionsCommand: AdministrativeCommand {
         output(table: [["SESSION", "NODE", "AUTHOR", "TIMEOUT", "EPHEMERALS"]] + rows)
     }
 
-    private func author(of session: JSONValue, _ ephemeral: String?, _ client: EnsembleClient)
+    private func author(of ephemeral: String?, _ client: EnsembleClient)
         async throws(AviaryError) -> String?
     {
         guard let ephemeral else { return nil }
-        // Other clients may have written the ephemeral since.
-        let request = Request(.GET, "/v1/history", nil, ["path": ephemeral, "limit": "10"])
-        return try await client.send(request).json()[all: "transactions"]
-            .first { $0["session"] == session["id"] }?["author"]?.string
+        do {
+            let znode = try await DocumentKey.read([ZnodePath(ephemeral)], client)?.first
+            guard let created = znode?["stat"]?["czxid"]?.string.flatMap({ Zxid(parsing: $0) })
+            else { return nil }
+            // The bounds keep the node from searching its whole history.
+            let request = Request(
+                .GET, "/v1/history", nil,
+                [
+                    "path": ephemeral, "since": "\(created.previous)",
+                    "cursor": "\(Zxid(rawValue: created.rawValue &+ 1))",
+                ])
+            return try await client.send(request).json()[all: "transactions"].first?["author"]?
+                .string
+        } catch  where error.kind != .unavailable {
+            // The history no longer has the creation.
+            return nil
+        }
     }
 }
