@@ -163,10 +163,11 @@ struct RemoveCommand: WritingCommand {
         } catch  where force && error.kind == .notFound {}
         if let count, let zxid {
             let way =
-                size.inSteps ? "rollback \(path.text.quotedForShell) --to TIME" : "undo \(zxid)"
+                size.inSteps
+                ? "aviary rollback \(path.text.quotedForShell) --to TIME" : "aviary undo \(zxid)"
             output(
                 line:
-                    "Deleted \(count) \(count == 1 ? "znode" : "znodes"). To go back: aviary \(way)"
+                    "Deleted \(count) \(count == 1 ? "znode" : "znodes"). To go back: \(way)"
             )
         }
         guard format.json else { return }

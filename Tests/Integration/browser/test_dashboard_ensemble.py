@@ -114,7 +114,7 @@ def test_the_last_hour_fits_on_the_first_screen(node, show):
     expect(page.get_by_role("link", name="Open Recovery")).to_have_attribute("href", "#/recovery")
     expect(page.locator(".last-hour dl > div")).to_have_text(
         [
-            f"Failed firstNode 3at {clock(ago(1501))}",
+            f"Failed firstNode 2at {clock(ago(200))}",
             f"Writes stopped*for 31 sat {clock(ago(600))}, longest of 2",
             f"Elections2last at {clock(ago(569))}",
         ]
