@@ -25,6 +25,12 @@ struct ForgetCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let hasPast = try await Self.hasHistory(path.path, client)
         let warning = hasPast ? nil : try await warningOfUnknownPath(client)
+        let places = hasPast ? try await client.placesOfMoves(of: path.path) : []
+        if !places.isEmpty {
+            printNotice(
+                "warning: values were moved between \(path.path) and \(shortList(places.map { "\($0)" })). They stay readable there until you forget that too"
+            )
+        }
         var change = ConfirmedChange(
             name: "it", question: "Forget them?", approval: .tag, request: request
         ) {

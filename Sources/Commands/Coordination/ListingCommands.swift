@@ -113,14 +113,7 @@ struct SessionsCommand: AdministrativeCommand {
             let znode = try await DocumentKey.read([ZnodePath(ephemeral)], client)?.first
             guard let created = znode?["stat"]?["czxid"]?.string.flatMap({ Zxid(parsing: $0) })
             else { return nil }
-            // The bounds keep the node from searching its whole history.
-            let request = Request(
-                .GET, "/v1/history", nil,
-                [
-                    "path": ephemeral, "since": "\(created.previous)",
-                    "cursor": "\(Zxid(rawValue: created.rawValue &+ 1))",
-                ])
-            return try await client.send(request).json()[all: "transactions"].first?["author"]?
+            return try await client.changes(of: created, in: ZnodePath(ephemeral)).first?["author"]?
                 .string
         } catch  where error.kind != .unavailable {
             // The history no longer has the creation.

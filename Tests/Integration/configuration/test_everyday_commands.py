@@ -209,6 +209,13 @@ def test_a_copy_needs_the_rights_at_both_places(recommended):
             http.post("/v1/copies", {"from": source, "to": target, "move": move}).expect(status)
 
 
+def test_forget_names_the_other_end_of_a_move(running, top):
+    succeeded(running.command("mv", f"{top}/config/db", f"{top}/db"))
+    for path, other in [(f"{top}/db", f"{top}/config/db"), (f"{top}/config", f"{top}/db")]:
+        assert f"and {other}. They stay" in running.command("forget", path, "--dry-run").stderr
+    assert running.command("forget", top, "--dry-run").stderr == ""
+
+
 def test_two_subtrees_are_compared(running, top):
     other = CONFIG | {"db": {"host": "b", "pin": "9", "pool": "20"}, "a/b": [1], "new": {"k": 1}}
     del other["color"]
