@@ -36,13 +36,18 @@ struct EditCommand: WritingCommand {
         while true {
             do {
                 try file.edit()
-                guard try readInput("@" + file.path) != text else { return Self.reportNoChange() }
+                let saved = try readInput("@" + file.path)
+                guard saved != text else { return Self.reportNoChange() }
+                guard !saved.isEmpty else {
+                    return output(line: "The file is empty, so nothing was changed.")
+                }
                 return isValue
                     ? try await saveValue(in: file, replacing: text, client)
                     : try await saveDocument(in: file, shown: text, base: base, client)
             } catch {
-                // A file that cannot be read may still have the text.
-                isKept = (try? readInput("@" + file.path)) != text
+                isKept =
+                    FileManager.default.contents(atPath: file.path).map { !$0.elementsEqual(text) }
+                    == true
                 guard isKept else { throw error }
                 let isOfText = error.kind == .usage || error.code == Self.retypeCode
                 guard isOfText, Self.asksToEditAgain(after: error) else {
@@ -73,7 +78,9 @@ struct EditCommand: WritingCommand {
     private func saveValue(in file: EditedFile, replacing old: [UInt8], _ client: EnsembleClient)
         async throws(AviaryError)
     {
-        var new = try readInput("@" + file.path)
+        // An editor may change the encoding and the line ends. A value that has such marks keeps them.
+        let isPlain = !old.contains(0x0D) && !old.starts(with: [0xEF, 0xBB, 0xBF])
+        var new = isPlain ? Array(try readText(file.path).utf8) : try readInput("@" + file.path)
         // Editors end the last line.
         if old.last != 0x0A, new.last == 0x0A {
             new.removeLast(new.dropLast().last == 0x0D ? 2 : 1)
@@ -84,9 +91,16 @@ struct EditCommand: WritingCommand {
         else { throw conflict(of: ["\(path.path)"]) }
         let write = ValueWrite(
             path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype)
-        output(
-            line:
-                "Applied as \(try await write.send(new, client).answer.zxid ?? "one transaction").")
+        let done = try await write.send(new, client).answer
+        let row = JSONWriter.object { json in
+            json.member("op", "set")
+            json.previewValues(of: path.path, old: old, new: new)
+            json.member("protected", present["protected"] == .bool(true))
+        }
+        Preview.show(
+            [try Answer(body: row).json()], namesOnly: preview.namesOnly,
+            showProtected: preview.showProtected, acl: "")
+        show(edit: done, asJSON: false)
     }
 
     private func saveDocument(

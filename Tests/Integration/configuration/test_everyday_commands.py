@@ -121,6 +121,14 @@ sys.exit({status})
         assert edit(pin, ("5678", "1"), meanwhile=[("set", pin, "2")]).returncode == 65
         assert read(running, f"{top}/config/db")["pin"] == "2"
 
+    @pytest.mark.parametrize(
+        ("saved", "value"),
+        [(r"\357\273\277b\r\n", "b"), (r"\377\376b\000\n\000", "b"), ("", "a"), (r"\n", "")],
+    )
+    def test_a_value_is_read_as_editors_save_it(self, running, top, saved, value):
+        succeeded(running.command("edit", f"{top}/config/db/host", EDITOR=f"printf '{saved}' >"))
+        assert read(running, f"{top}/config/db")["host"] == value
+
     def test_a_renamed_secret_does_not_become_open(self, running, top, edit, tmp_path):
         protect(running, f"{top}/config/db/pin")
         assert "aviary mv" in refused(edit(f"{top}/config", ("pin:", "code:"), ("1234", "5")))
