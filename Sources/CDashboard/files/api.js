@@ -252,7 +252,7 @@ async function look(node, signal, mayAsk) {
     refusals.delete(node)
     return { node, user, cluster, nodeID: Number(headers.get('Aviary-Node')), isProxied: Boolean(headers.get('Via')?.includes('aviary-proxy')) }
   } catch (error) {
-    if (error.status === 503 && await request('cluster', { node, signal, patience: 3000 }).then(({ json }) => json.unchecked, () => false)) uncheckedNodes.add(node)
+    if (error.problem?.summary === 'There is no leader.') uncheckedNodes.add(node)
     if (error.status !== 401 && error.status !== 403) return null
     refusals.set(node, Date.now())
     if (node === home) sessionStorage.removeItem(keptSignIn)

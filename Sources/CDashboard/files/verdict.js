@@ -11,7 +11,7 @@ import { plural } from './format.js'
  */
 export function verdictOf({ cluster, isConnected, isUnchecked }) {
   if (isUnchecked) {
-    return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'A node has started, but cannot check your token yet. These are the last figures.' }
+    return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'A node answers, but cannot check your token without a leader. Start the other nodes. These are the last figures.' }
   }
   if (!cluster || !isConnected) {
     return { tone: 'critical', label: 'Not connected', title: 'No node answers', detail: 'These are the last figures. The page keeps trying.' }
