@@ -116,7 +116,9 @@ package struct Credentials: Sendable {
         try require(needed)
         let names = (subtrees(with: needed) ?? []).map { "\($0)" }.joined(separator: " and ")
         throw Problem(
-            .forbidden, "You may use only the subtree \(names) with the role \(needed).", path: path
+            .forbidden,
+            "This needs the role \(needed), and you may use only the subtree \(names) for that.",
+            path: path
         )
     }
 

@@ -12,7 +12,8 @@ struct LocksCommand: ClientCommand {
               aviary locks /shop --json    # also lists each waiting client
             """)
 
-    @Argument(help: "The top of the subtree.") var path: PathArgument = .root
+    @Argument(help: "The top of the subtree. The default is all that you may read.") var path:
+        PathArgument?
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -44,20 +45,33 @@ struct LocksCommand: ClientCommand {
             }
         }
         if format.json { return }
-        guard !rows.isEmpty else { return printNotice("no lock is held at or below \(path.path)") }
+        guard !rows.isEmpty else {
+            return printNotice("no lock is held" + (path.map { " at or below \($0.path)" } ?? ""))
+        }
         output(table: [["PATH", "MODE", "SINCE", "WAITING", "SESSION", "HOLDER"]] + rows)
+    }
+
+    private func tops(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {
+        if let path { return [path.path] }
+        let granted = try await client.send(Request(.GET, "/v1/whoami")).json()[all: "subtrees"]
+        return granted.isEmpty ? [.root] : granted.map { ZnodePath($0[cell: "path"]) }
     }
 
     private func findLocks(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {
         var locks: Set<ZnodePath> = []
         var hidden: Int64 = 0
-        // The names of kazoo's and Aviary's entries, and those of Curator's.
-        for pattern in ["lock__", "_c_*"] {
-            hidden = try await client.search(path.path, name: pattern) { found, _ in
-                let entry = ZnodePath(found)
-                if EntryName.isShared(entry.name) != nil, let lock = entry.parent {
-                    locks.insert(lock)
-                }
+        for top in try await tops(client) {
+            // The names of kazoo's and Aviary's entries, and those of Curator's.
+            for pattern in ["lock__", "_c_*"] {
+                do {
+                    let count = try await client.search(top, name: pattern) { found, _ in
+                        let entry = ZnodePath(found)
+                        if EntryName.isShared(entry.name) != nil, let lock = entry.parent {
+                            locks.insert(lock)
+                        }
+                    }
+                    if pattern == "lock__" { hidden += count }
+                } catch  where error.kind == .notFound && path == nil {}
             }
         }
         warn(hidden: hidden)

@@ -283,7 +283,7 @@ def test_the_history_is_filtered_and_holders_have_names(recommended):
     assert history("--author", "alice") == by_alice
     assert history("--except", "/shop/queue") == [("worker", "/shop/config/color"), *by_alice]
     assert history("--except", "/shop/queue", "--author", "worker", "-n", "1") != []
-    (lock,) = recommended.run("locks").splitlines()[1:]
+    (lock,) = recommended.run("locks", "--token", token).splitlines()[1:]
     assert re.fullmatch(rf"/shop/queue/turn +exclusive .* 0 +{session['id']} +w1", lock)
     (listed,) = recommended.run("sessions").splitlines()[1:]
     assert re.match(rf"{session['id']} +{node.number} +worker +40 s +/shop/queue/turn/", listed)
