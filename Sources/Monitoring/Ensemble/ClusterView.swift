@@ -61,7 +61,10 @@ package struct ClusterView: Equatable, Sendable {
         guard !isHealthy, let leaderlessFor, leaderlessFor < Self.usualElection,
             recovery.state != .held
         else { return false }
-        return quorum.isQuorum(Set(members.filter { $0.failure == nil }.map(\.id)))
+        let ready = members.filter {
+            $0.failure == nil && !$0.alarms.contains(Alarm.lostData.rawValue)
+        }
+        return quorum.isQuorum(Set(ready.map(\.id)))
     }
 
     /// How many more voters can fail while the ensemble keeps its quorum. In a hierarchical quorum

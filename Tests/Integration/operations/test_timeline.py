@@ -115,6 +115,17 @@ def test_the_status_counts_only_the_clients_znodes(node):
     assert node.http.get("/v1/cluster").json["znodes"] == 2
 
 
+def test_a_single_node_without_its_log_is_told_to_restore(node):
+    node.serve().http.put(znode("/key"), "x").expect(201)
+    node.kill()
+    for log in (node.data / "version-2").glob("log.*"):
+        log.unlink()
+    node.start()
+    advice = eventually(lambda: node.http.get("/v1/cluster").json["advice"], "it has advice")
+    assert "aviary data restore" in str(advice)
+    assert not any(word in str(advice) for word in ("firewall", "other nodes", "Look again"))
+
+
 def test_a_deletion_has_its_time(node):
     created = node.serve().http.put(znode("/key"), "x").expect(201)
     node.http.delete(znode("/key")).expect(204)
