@@ -61,7 +61,7 @@ export function askToCreate(parent, proposed) {
 export const askToCopy = (from, action) => askToWrite({
   title: `${action} ${from}`,
   content: field('New path', h('input', { name: 'to', value: from, required: true, autocomplete: 'off' }),
-    'Everything below it comes along, with its ACLs, in one transaction. Ephemerals are not copied.'),
+    `Everything below it comes along, with its ACLs, in one transaction. ${action === 'Move' ? 'It must have no ephemerals.' : 'Ephemerals are not copied.'}`),
   action,
   async submit(/** @type {any} */ form) {
     const to = checked(form.to.value.trim().replace(/\/$/, ''))

@@ -42,12 +42,13 @@ enum StatusText {
         let hour = troubles(in: timeline, since: hourAgo, clock: clock)
         let day = troubles(in: timeline, since: .min, clock: clock)
         let names = ["message": "write with a message", "members": "change of the members"]
-        // A frequent kind must not hide the others.
+        // These can be frequent, so only the last of each is listed.
+        let routine: Set<String> = ["apply", "message", "members"]
         var seen: Set<String> = []
         let changes = timeline[all: "changes"].reversed().filter {
-            seen.insert($0[cell: "kind"]).inserted
+            !routine.contains($0[cell: "kind"]) || seen.insert($0[cell: "kind"]).inserted
         }
-        .prefix(4).map { change in
+        .prefix(5).map { change in
             let kind = change[cell: "kind"]
             return
                 "\(names[kind] ?? kind) at \(clock(change["time"]?.integer ?? 0)) (\(change[cell: "zxid"]))"

@@ -17,7 +17,10 @@ struct FindCommand: ClientCommand {
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(help: "A part of a name, or a whole name in which * stands for anything.") var name:
         String = "*"
-    @Option(help: .init("Only znodes whose value contains this, in any case.", valueName: "text"))
+    @Option(
+        help: .init(
+            "Only znodes whose value contains this. ASCII letters match in any case.",
+            valueName: "text"))
     var value: String?
     @Flag(help: "Accept a state that is a moment old. This also works without a quorum.") var local:
         Bool = false
