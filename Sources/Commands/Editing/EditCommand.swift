@@ -24,7 +24,7 @@ struct EditCommand: WritingCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let base = try await client.document(at: path.path)
-        let isValue = base.children.isEmpty && base.value != nil
+        let isValue = try await isValue(base, client)
         let text = isValue ? base.value ?? [] : Array((YAMLWriter().text(of: base) + "\n").utf8)
         guard String(validating: text, as: UTF8.self) != nil else {
             throw AviaryError(
@@ -56,6 +56,19 @@ struct EditCommand: WritingCommand {
                 isKept = false
             }
         }
+    }
+
+    /// The document of an empty znode is `{}`, also if the znode is an empty text or `null`.
+    private func isValue(_ base: Document, _ client: EnsembleClient) async throws(AviaryError)
+        -> Bool
+    {
+        guard base.children.isEmpty, base.value == nil else { return base.children.isEmpty }
+        guard let own = try await DocumentKey.read([path.path], client)?.first, own.znodeValue == []
+        else { return false }
+        let folder = try await DocumentKey.read([path.path.parent ?? .root], client)?.first
+        let note = folder?.znodeValue.flatMap(DocumentNote.init) ?? DocumentNote()
+        let isEmptied = own["stat"]?.isOfEmptiedFolder == true
+        return note[Array(path.path.name)].typeName(of: [], isEmptied: isEmptied) != "object"
     }
 
     private static let retypeCode: String = "retype"
