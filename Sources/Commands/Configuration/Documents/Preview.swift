@@ -21,6 +21,7 @@ struct Preview {
     /// Refuses to rename a protected key in an open folder, which would show its value to all.
     ///
     /// - Parameter mayHaveNewValue: Whether any new open key counts, and not only one with the same value.
+    /// - Throws: The refusal.
     func refuseExposure(mayHaveNewValue: Bool) throws(AviaryError) {
         let secrets = deletions.filter { $0["protected"] == .bool(true) && $0["old"] != .text("") }
         guard let secret = secrets.first else { return }
