@@ -220,7 +220,7 @@ def test_the_queue_keeps_the_order_and_loses_no_job(ensemble, start):
 
 def test_parallel_workers_share_the_jobs_and_outlast_a_death(ensemble, start):
     def hanging(text):
-        waits = {"sh": "; sleep 600", "py": '; time.sleep(600)', "js": "; await sleep(600_000)"}
+        waits = {"sh": "; sleep 600", "py": "; Event().wait(600)", "js": "; await sleep(600_000)"}
         language = "js" if "console" in text else "py" if "import" in text else "sh"
         edited, count = re.subn(r"  (#|//) Do the job here\.", waits[language], text)
         assert count == 1

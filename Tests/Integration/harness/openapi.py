@@ -97,7 +97,9 @@ class Stage:
             self.http.delete("/v1/access/example").expect(200, 404)
             if operation.method == "DELETE":
                 self.http.post("/v1/access", {"name": "example", "rights": ["read"]}).expect(201)
-        if "{path}" in operation.address or resource in ("reads", "forget", "rollbacks", "restore"):
+        if resource == "copies":
+            self.http.delete("/v1/znodes/example-copy?recursive").expect(204, 404)
+        if "{path}" in operation.address or resource in ("reads", "forget", "rollbacks", "copies"):
             self.http.delete("/v1/znodes/example?recursive").expect(204, 404)
             self.http.put("/v1/znodes/example").expect(201)
         if resource == "quotas":

@@ -135,8 +135,10 @@ def check_that_it_refuses_others(held, login_token):
     stranger = Client(held.port, tls=tls.client_context(held.folder / "ca.pem"))
     for client, status in ((held.client(login_token), 503), (stranger, 401)):
         with client:
-            for route in ("recovery", "recovery/report", "recovery/tree", "cluster"):
+            for route in ("recovery", "recovery/report", "recovery/tree", "cluster/timeline"):
                 client.get(f"/v1/{route}").expect(status)
+            cluster = client.get("/v1/cluster").expect(200 if status == 503 else 401).json
+            assert not cluster.get("members") and "held" not in str(cluster)
             client.put("/v1/recovery/flag", {"reason": "none"}).expect(status)
 
 
