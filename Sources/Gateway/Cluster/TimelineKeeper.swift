@@ -153,6 +153,8 @@ final class TimelineKeeper: Sendable {
     func saveAtStop() {
         // A node that has failed to start has nothing to add.
         guard state.withLock({ $0.hasRecord }) else { return }
+        let marks = node.takeChangeMarks()
+        state.withLock { $0.record(marks) }
         let done = DispatchSemaphore(value: 0)
         writer.async {
             self.write()
