@@ -214,6 +214,17 @@ def test_the_removal_of_the_only_copy_waits_for_the_fetch(machine, faults, tmp_p
 
 
 @pytest.mark.long
+def test_a_fetching_member_hides_no_old_events(machine, faults, tmp_path):
+    old, new = found(machine("old")), machine("new")
+    write_history(old)
+    hold_fetch(new, faults, tmp_path)
+    new.join(old).wait_for_notice("fetching the history from node 1")
+    answer = new.get("/v1/events?path=/config&since=oldest").expect(307)
+    assert f":{old.port}/" in answer.headers["Location"]
+    assert "fetching them" in new.attempt("history", "/config").stderr
+
+
+@pytest.mark.long
 def test_the_only_copy_is_given_up_by_force(machine, faults, tmp_path):
     old, new = found(machine("old")), machine("new")
     write_history(old)
