@@ -89,7 +89,7 @@ struct DocumentPlanner {
                 """
                 An object whose only member is "." is ambiguous: it can mean a plain value. Send the \
                 value itself, or add values=exact to store the object. If `aviary apply` has sent \
-                this, upgrade it.
+                this, upgrade it, or set AVIARY_VALUES=exact.
                 """, path: path)
         }
         // Most parsers of JSON turn 1.10 into 1.1, and round long numbers.
