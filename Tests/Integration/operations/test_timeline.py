@@ -1,9 +1,11 @@
 """The timeline outlasts the nodes, and the status is true at the worst moment."""
 
 import json
+import os
 import time
 
 import pytest
+from harness import aviary, earlier
 from harness.client import document, znode
 from harness.clock import Clock
 from harness.managed import succeeded
@@ -145,3 +147,26 @@ def test_an_idle_node_writes_the_file_once_a_minute(node):
 
     eventually(has_three_writes, "two minutes have passed", timeout=150, pause=0.5)
     assert writes[-1] - writes[-2] >= 59
+
+
+@pytest.mark.old_binary
+def test_a_member_of_the_last_release_ignores_the_file_and_the_purposes(recommended):
+    old = recommended.members[1]
+    recommended.run("set", "/app/key", "x")
+    recommended.run("mv", "/app", "/before")
+    old.wait_until_current()
+    old.process.terminate()
+    earlier.runs(old, os.environ["AVIARY_OLD_BINARY"])
+    old.start()
+    current, endpoint = (
+        ("--context", "prod", "--endpoints", f"https://127.0.0.1:{member.port}")
+        for member in recommended.members[:2]
+    )
+    recommended.run("cp", "/before", "/after", *current)
+    assert recommended.run("get", "/after/key", *endpoint) == "x"
+    assert "not shown" not in recommended.attempt("status", *endpoint).stderr
+    assert "runs 0.8" in recommended.attempt("cp", "/after", "/again", *endpoint).stderr
+    old.process.terminate()
+    earlier.runs(old, aviary.binary())
+    old.start()
+    eventually(lambda: {"move", "copy"} <= set(kinds(timeline(old))), "it has all marks again")
