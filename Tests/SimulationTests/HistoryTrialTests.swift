@@ -18,6 +18,10 @@ import Testing
         #expect(events == Set(HistoryTrial.Event.allCases))
     }
 
+    @Test func `a file that a full disk has left without a header makes no hole`() async {
+        #expect(await onOwnThread { HistoryTrial(seed: 486_712_751_629).run().broken } == nil)
+    }
+
     @Test func `a seed always gives the same trace`() {
         let traces = (0..<2).map { _ in HistoryTrial(seed: 3, keepsTrace: true).run().trace }
         #expect(traces[0] == traces[1])

@@ -315,6 +315,7 @@ package final class HistoryFiles {
             try reopen(&segments, through: zxid)
         }
         if isOurs, !segments.isEmpty, last == zxid {
+            try removeUnbegunFiles()
             if !hasHole { try saveWhatIsMissing() }
             return true
         }
@@ -322,6 +323,16 @@ package final class HistoryFiles {
         try removeAllFiles(but: older?.segments ?? [])
         try begin(at: zxid)
         return false
+    }
+
+    /// A failed `begin` leaves a file without a header. If the next file began elsewhere, a start would
+    /// take it for a hole.
+    private func removeUnbegunFiles() throws(StorageError) {
+        let unbegun = try disk.names(in: folder).compactMap {
+            HistorySegment(fileName: $0, in: folder)
+        }
+        .filter { $0.base > segments.last?.base ?? .zero }
+        if !unbegun.isEmpty { try remove(unbegun.map(\.path)) }
     }
 
     /// Moves `segments` to `older`, because a hole follows them.
