@@ -65,6 +65,29 @@ import Testing
         #expect(try node.texts.count { $0 == "Node 1 is back." } == 1)
     }
 
+    @Test func `the stories of two members give each incident once, and lose no change of members`()
+        throws
+    {
+        var node = Watcher(1)
+        node.see(Self.calm, until: 10)
+        node.now -= 250
+        node.see(Self.calm + " observer", until: 10)
+        node.now += 20_000
+        node.see(Self.calm + " observer", until: 40)
+        for (id, lastHeard) in [(2, 9), (3, 10)] as [(PeerID, Int64)] {
+            var other = Watcher(id)
+            other.see(Self.calm, until: 9)
+            other.see(Self.calm + " observer", until: 11)
+            other.see(
+                "down leader follower observer", until: id == 2 ? 12 : 30, silent: [1: lastHeard])
+            other.now = node.now
+            _ = try node.timeline.merge(other.whole, at: node.now)
+        }
+        for text in ["Node 4 has joined.", "Node 1 has stopped."] {
+            #expect(try node.texts.count { $0 == text } == 1, "\(text)")
+        }
+    }
+
     @Test func `a restart changes nothing of the past`() throws {
         var node = Watcher(3)
         node.see(Self.calm, until: 10)

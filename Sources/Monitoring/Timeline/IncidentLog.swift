@@ -194,9 +194,19 @@ struct IncidentLog: Sendable {
             else { return nil }
             return (time, Incident(kind: kind, member: json["member"]?.integer, text: text))
         }
+        let wanted = theirs.filter(isWanted)
+        // A change of the members is certain, even if the other one has noticed it at another time.
+        let kept = entries.filter { time, incident in
+            !isTaken(time) || incident == ownReturn
+                || incident.kind == .members && !wanted.contains { $0.incident == incident }
+        }
         let all =
-            entries.filter { !isTaken($0.time) || $0.incident == ownReturn }
-            + theirs.filter(isWanted)
+            kept
+            + wanted.filter { time, incident in
+                !kept.contains {
+                    abs($0.time - time) <= Availability.recentMs && $0.incident == incident
+                }
+            }
         entries = Self.thinned(all.sorted { $0.time < $1.time }, to: Self.maxIncidents.stored)
         version += 1
     }
