@@ -118,7 +118,7 @@ export function request(target, { node, bearer = sender.token, pair = password, 
   const manner = isWrite ? { once, patience: 15_000 } : { repeatable: true, timeout: 0, patience: 5000 }
   const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
   const send = consistency => via.send('/v1/' + target, { ...manner, ...withPassword(options, pair), query: { ...consistency, ...options.query } })
-  const isDryRun = options.method && options.method !== 'GET' && target !== 'reads'
+  const isDryRun = options.method && !['GET', 'HEAD'].includes(options.method) && target !== 'reads'
   const answer = isWrite || isDryRun || options.query?.at || !readsTree.test(target) ? send() : readTree(target, send)
   return answer.then(noteWarning, error => { throw Object.assign(error, { isWrite }) })
 }

@@ -81,7 +81,7 @@ export class Folders {
   /** @returns {Promise<boolean>} Whether there are more events. */
   async applyEvents() {
     const query = { path: this.tops, scope: 'subtree', limit: 10_000, since: this.since }
-    const { json, status } = await request('events', { query, signal: this.signal }).catch(error => [410, 503].includes(error.status) ? { status: error.status } : Promise.reject(error))
+    const { json, status } = await request('events', { query, signal: this.signal }).catch(error => error.status === 410 || error.code === 'unavailable' ? { status: error.status === 410 ? 410 : 503 } : Promise.reject(error))
     // Without a leader, the tree is shown as the node has it. If there is no cursor yet, it is loaded again later.
     if (status === 503) {
       this.lacksCursor = !this.since
