@@ -141,7 +141,7 @@ def test_behind_nginx_the_page_loads_and_names_a_wrong_host(local, visit, tmp_pa
     location = f"location / {{ proxy_pass http://127.0.0.1:{local.seat.http}; {header} }}"
     with nginx(tmp_path / "nginx", location) as proxy:
         page = visit(proxy, "api")
-        with page.expect_response("**/v1/reads") as probe:
+        with page.expect_response("**/v1/reads*") as probe:
             page.reload()
         expect(page.get_by_role("heading", level=1)).to_have_text("HTTP API")
         if host == "$http_host":

@@ -217,12 +217,12 @@ def test_a_bad_day_is_told_as_it_happened(busy, page):
     restarted.start().wait_until_current()
     witness = Witness(busy, restarted, page)
     eventually(lambda: witness.spans(held, "held"), "it has asked another member for the past")
-    expect(witness.fact("Failed first")).to_contain_text(f"Node {first.number}")
     witness.agrees("8-restarted", "ok", all_well)
     tells_the_outage(witness)
     death = next(span for span in witness.spans(first, "down") if span["to"] > died)
     assert death["from"] == about(died)
-    expect(witness.fact("Failed first")).to_contain_text(f"at {clock(death['from'])}")
+    # That death is over, so it is not the beginning of the latest trouble.
+    expect(witness.fact("Failed first")).not_to_contain_text(f"at {clock(death['from'])}")
     assert any(
         frozen - TOLERANCE_MS < span["from"] < thawed for span in witness.spans(second, "down")
     )

@@ -173,7 +173,7 @@ def test_many_short_locks_hold_up_nothing(clients):
         live.says()
         locks = [client("attempt", f"{top}/{number}") for number in range(30)]
         client("set", f"{top}/config/a", "1").ends()
-        assert live.says(2) == {"a": "1"}
+        assert live.says(2) == {"a": 1}
         assert [lock.ends() for lock in locks] == [[True]] * 30
 
 

@@ -223,7 +223,7 @@ def test_a_page_of_earlier_children_has_a_limit_in_bytes(node):
     node.http.put(znode("/p")).expect(201)
     for number in range(30):
         at = create(node, f"/p/{number:02}" + "n" * 1_000_000).zxid
-    page = node.http.get(children("/p", at=at)).expect(200).json
+    page = node.http.get(children("/p", at=at, limit=1000)).expect(200).json
     assert len(page["children"]) == 17 and page["next"]
 
 

@@ -298,6 +298,8 @@ class Player:
             if not batch.json["more"]:
                 break
         expected = [e for e in self.model.events if e[0] > since and f"{e[2]}/".startswith(top + "/")]
+        # An undo or a rollback raises a folder's counter with a child that it deletes at once.
+        told = [e for e in told if "/.counter-" not in e[2]]
         # The order within a transaction of several znodes is the server's.
         assert sorted(told) == sorted(expected)
         assert [e[0] for e in told] == sorted(e[0] for e in told)

@@ -18,6 +18,9 @@ MUST_BE_OK = {
 EXCEPTIONS = {
     # This is about the scanner itself: Debian's openssl has no GOST ciphers.
     "engine_problem",
+    # The scanner sees that the dashboard's page is compressed. That page is a constant file, without
+    # a secret and without any part of the request.
+    "BREACH",
     # A certificate of `aviary certificates` names no revocation list and no OCSP server, because a
     # private authority runs no service. See docs/reference/limits.md.
     "cert_revocation",
