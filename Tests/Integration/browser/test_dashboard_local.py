@@ -14,7 +14,7 @@ from harness.processes import Process
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .dashboard import examine, finish, press, type_value
+from .dashboard import examine, finish, press, sign_in, type_value
 
 pytestmark = pytest.mark.long
 
@@ -141,8 +141,10 @@ def test_behind_nginx_the_page_loads_and_names_a_wrong_host(local, visit, tmp_pa
     location = f"location / {{ proxy_pass http://127.0.0.1:{local.seat.http}; {header} }}"
     with nginx(tmp_path / "nginx", location) as proxy:
         page = visit(proxy, "api")
+        # A proxy's visitors need a token.
+        expect(page.get_by_role("dialog")).to_be_visible()
         with page.expect_response("**/v1/reads*") as probe:
-            page.reload()
+            sign_in(page, min(tmp_path.glob("aviary-data/**/admin-token")).read_text().strip())
         expect(page.get_by_role("heading", level=1)).to_have_text("HTTP API")
         if host == "$http_host":
             assert probe.value.status == 200

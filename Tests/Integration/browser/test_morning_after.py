@@ -17,7 +17,7 @@ from harness.recommended import start
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .dashboard import DESKTOP, examine, finish, press, sign_in
+from .dashboard import DESKTOP, PHONE, SCREENSHOTS, examine, finish, press, sign_in
 
 pytestmark = pytest.mark.long
 
@@ -98,6 +98,7 @@ def play(day, tmp_path):
     number = old.number
     new = day.replace(old)
     events[f"Node {new.number} has joined"] = events[f"Node {number} was removed"] = day.now()
+    eventually(lambda: "was removed" in str(day.timeline()["incidents"]), "it is noticed")
 
     day.go_to(18)
     for node in day.members:
@@ -129,6 +130,8 @@ def test_the_next_morning_shows_each_event_and_its_time(day, browser, tmp_path):
         sign_in(page, day.token)
         press(page, "1 day")
         expect(page.locator(".timeline.long")).to_contain_text("Too few nodes")
+        page.set_viewport_size(PHONE)
+        page.screenshot(path=SCREENSHOTS / "morning-after-whole-phone.png", full_page=True)
         examine(page, "morning-after")
         for text, moment in events.items():
             line = page.locator(".timeline li", has_text=text).first
@@ -140,7 +143,7 @@ def test_the_next_morning_shows_each_event_and_its_time(day, browser, tmp_path):
             expect(page.locator(f".mark[data-kinds='{kinds}']")).to_be_in_viewport()
 
         page.locator(".mark[data-kinds=deletion] path").click()
-        expect(page.get_by_role("dialog")).to_contain_text(re.compile(r"(?s)alice.*tidy up.*/shop"))
+        expect(page.get_by_role("dialog")).to_contain_text(re.compile("alice.*tidy up.*/shop"))
         examine(page, "morning-after-change")
         page.get_by_role("button", name=re.compile("^Undo 0")).click()
         finish(page, "Undo")
