@@ -218,6 +218,7 @@ def test_the_queue_keeps_the_order_and_loses_no_job(ensemble, start):
     assert (first.lines(), second.lines()) == (done[:5], done[5:])
 
 
+@pytest.mark.long
 def test_parallel_workers_share_the_jobs_and_outlast_a_death(ensemble, start):
     def hanging(text):
         waits = {"sh": "; sleep 600", "py": "; Event().wait(600)", "js": "; await sleep(600_000)"}
