@@ -166,7 +166,7 @@ struct Availability: Sendable {
             .filter { $0.value == .served && $0.period.count > Self.recentMs }
         for span in taken { service.set(span.value, during: span.period) }
         let periods = taken.map(\.period)
-        // A member knows that it was down, also if nobody was there to see it.
+        // A member records its own stop, so its lane also covers times in which no member ran.
         let unseen =
             service.gaps(in: window) + doubtful.filter { $0.value == .blackout }.map(\.period)
         for (id, lane) in account.lanes where lanes[id] != nil || lanes.count < Self.maxLanes {
