@@ -718,7 +718,7 @@ paths:
         an empty list. Znodes that an ACL hides from you are left out with their children, and so are
         those below the 30th level. More than 20,000 znodes or 16 MiB give 413.
 
-        The entry of a lock or election is a target too, if its value is an address.
+        The entries of a lock or election count only if the path names that lock or election.
       parameters:
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'

@@ -15,9 +15,11 @@ extension DataTree {
 
     /// The children that a document shows. The entries of locks are no keys.
     func forEachKey(of znode: ZnodeID, _ body: (ZnodeID) -> Bool) {
-        forEachNonSystemChild(of: znode) { child in
-            withName(of: child) { EntryName.isShared($0) != nil } || body(child)
-        }
+        forEachNonSystemChild(of: znode) { isLockEntry($0) || body($0) }
+    }
+
+    package func isLockEntry(_ znode: ZnodeID) -> Bool {
+        withName(of: znode) { EntryName.isShared($0) != nil }
     }
 
     func hasKeys(_ znode: ZnodeID) -> Bool {

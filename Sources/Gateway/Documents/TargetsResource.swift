@@ -53,7 +53,11 @@ private struct TargetList {
     private mutating func write(below folder: ZnodeID, level: Int, to json: inout JSONWriter) {
         tree.forEachNonSystemChild(of: folder) { child in
             znodes += 1
-            guard access.allows(tree.acl(of: child)) else { return isWithinLimits(json) }
+            // A candidate of an election is usually registered too, and would be scraped twice.
+            let isSkipped = level > 1 && tree.isLockEntry(child)
+            guard !isSkipped, access.allows(tree.acl(of: child)) else {
+                return isWithinLimits(json)
+            }
             let stat = tree.stat(of: child)
             if stat.numChildren > 0 {
                 if level < Document.maxDepth { write(below: child, level: level + 1, to: &json) }

@@ -276,3 +276,14 @@ def test_targets(http, top):
     groups = http.get("/v1/targets" + top).json
     assert [each["targets"] for each in groups] == [["a:1"], ["b:443"], ["[::1]:9"]]
     assert groups[2]["labels"]["__meta_aviary_label_a_b"] == "c"
+
+
+def test_a_candidate_is_a_target_only_of_its_own_election(http, top):
+    def targets(path):
+        return [each["targets"] for each in http.get("/v1/targets" + path).expect(200).json]
+
+    session = http.post("/v1/sessions", {}).json["token"]
+    http.put(znode(f"{top}/web/a", parents=True), "a:1").expect(201)
+    http.post(f"/v1/elections{top}/leader", {"value": "a:1"}, Aviary_Session=session).expect(201)
+    assert targets(top) == [["a:1"]]
+    assert targets(f"{top}/leader") == [["a:1"]]
