@@ -26,8 +26,10 @@ def test_the_step_of_the_changelog_keeps_all_types(make_ensemble, tmp_path, old)
     ensemble.start().wait_ready().wait_announced()
     (tmp_path / "app.yaml").write_text(json.dumps(CONTENT))
     (tmp_path / "aviary").symlink_to(old)
+    (tmp_path / "new/usr/bin").mkdir(parents=True)
+    (tmp_path / "new/usr/bin/aviary").symlink_to(aviary.binary())
     changelog = (aviary.ROOT / "CHANGELOG.md").read_text()
-    (step,) = re.findall(r"```sh\n([^`]*AVIARY_VALUES=exact[^`]*)```", changelog)
+    (step,) = re.findall(r"```sh\n([^`]*--retype[^`]*)```", changelog)
     variables = aviary.environment() | {
         "AVIARY_ENDPOINTS": f"127.0.0.1:{ensemble[1].seat.http}",
         "PATH": f"{tmp_path}:{os.environ['PATH']}",
