@@ -43,6 +43,7 @@ def test_a_code_counts_only_from_the_chosen_issuer(node, page):
     assert {query: page.evaluate(decide, query) for query in results} == results
 
 
+@pytest.mark.long
 def test_refusals_are_explained_and_an_edit_outlasts_its_token(node, issuer, page):
     page.goto(f"https://127.0.0.1:{node.port}/#/tree/app/color")
     causes = {"nonce": "another sign-in", "aud": "another audience", "groups": "no rule gives"}

@@ -3,6 +3,7 @@
 import os
 import subprocess
 
+import pytest
 from harness import documents
 from harness.client import znode
 
@@ -17,6 +18,7 @@ MORE = """
 """
 
 
+@pytest.mark.long
 def test_the_example_calls_a_node(make_ensemble, tmp_path):
     folder = tmp_path / "src/example"
     folder.mkdir(parents=True)

@@ -62,6 +62,7 @@ def test_calls(node):
     node("calls.mjs")
 
 
+@pytest.mark.long
 def test_waiters_above_the_limit_take_free_long_polls(node):
     node("waiters.mjs")
 

@@ -96,6 +96,7 @@ def test_the_configuration_follows_changes(ensemble, start):
     assert numbers == sorted(numbers)
 
 
+@pytest.mark.long
 def test_servers_are_listed_while_they_are_alive(ensemble, start):
     discovery = start(DISCOVER).prints("servers:")
     first = start(REGISTER, "10.0.0.1:80")

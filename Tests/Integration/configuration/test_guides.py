@@ -5,6 +5,7 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
 from harness import documents
 from harness.access import token_of, write_tokens
 from harness.client import Client
@@ -58,6 +59,7 @@ def test_a_registration_with_curl(ensemble, tmp_path):
     assert listed.json == {"a": "10.0.0.7:80"}
 
 
+@pytest.mark.long
 def test_service_discovery(make_ensemble, shell, tmp_path):
     tokens = write_tokens(
         tmp_path / "tokens", server="none write:/services", reader="read /services"

@@ -9,7 +9,9 @@ from harness.processes import Process
 from harness.waiting import eventually
 
 
-@pytest.mark.parametrize("page", ["200 'back soon'", "302 /login"])
+@pytest.mark.parametrize(
+    "page", ["200 'back soon'", pytest.param("302 /login", marks=pytest.mark.long)]
+)
 def test_a_page_confirms_nothing(make_ensemble, tmp_path, page):
     (node,) = make_ensemble(["aviary"], {"http.anonymous": "write"})
     location = f"""location / {{

@@ -111,7 +111,9 @@ def _as_aviary(server):
     return Process(f"aviary {server.id}", command, log, aviary.environment(), server.folder)
 
 
-@pytest.mark.parametrize("reconfig", ["false", "true"], ids=["static", "dynamic"])
+@pytest.mark.parametrize(
+    "reconfig", ["false", pytest.param("true", marks=pytest.mark.long)], ids=["static", "dynamic"]
+)
 def test_from_zookeeper_to_aviary_and_back_under_load(make_served, reconfig):
     servers = make_served(["java"] * 3, {"reconfigEnabled": reconfig})
     javas = {server.id: server.process for server in servers}
