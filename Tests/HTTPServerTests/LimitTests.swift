@@ -231,6 +231,20 @@ import Testing
         }
     }
 
+    @Test func `a client that is still sending has time to see the refusal`() throws {
+        try withServer({ $0.drainLimitBytes = 100_000 }) { server, _ in
+            let client = try Client(port: server.port)
+            try client.send("PUT /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
+            try client.send("fffffff\r\n" + String(repeating: "c", count: 100_001))
+            #expect(try client.response()?.status == 413)
+            #expect(try client.isClosed())
+
+            let piece = String(repeating: "c", count: 10_000)
+            for _ in 0..<10 { try client.send(piece) }
+            #expect(throws: ClientError.self) { for _ in 0..<10_000 { try client.send(piece) } }
+        }
+    }
+
     @Test func `the handler may refuse before the body`() throws {
         try withServer { server, _ in
             let client = try Client(port: server.port)

@@ -196,11 +196,17 @@ extension Connection {
             return true
         case .discarding(let response):
             if progress.bodyBytes <= loop.configuration.drainLimitBytes { return true }
+            if isClosing { return false }
+            isClosing = true
             // libmicrohttpd accepts no answer before it has read the whole body. So our code writes
             // the answer to the socket. This is safe, because the library is not sending anything
             // now.
-            sendAndShutDown(socket, response.serializedWithClose(), through: tls)
-            return false
+            sendAndShutDown(
+                socket, response.serializedWithClose(), through: tls, keepsReading: true)
+            // Closing now would reset the connection, and the client's sending could fail before it
+            // has read the answer. So it may send the same amount once more.
+            progress.bodyBegan(now: loop.now)
+            return true
         case .idle, .readingHead, .handling, .answered, .streaming:
             return false
         }

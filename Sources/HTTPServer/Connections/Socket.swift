@@ -275,8 +275,11 @@ func setTCPNoDelay(_ socket: Int32) {
     setOption(on: socket, level: Int32(IPPROTO_TCP), name: TCP_NODELAY)
 }
 
-/// Sends as many bytes as possible without waiting, then ends the connection in both directions.
-func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?) {
+/// Sends as many bytes as possible without waiting, then ends the connection, by default in both
+/// directions.
+func sendAndShutDown(
+    _ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?, keepsReading: Bool = false
+) {
     if !bytes.isEmpty {
         // The kernel sends its buffer even after the shutdown. Make the buffer large enough, so that
         // only the limit for unsent bytes applies.
@@ -289,7 +292,7 @@ func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?
             send(socket, bytes, bytes.count, Int32(MSG_DONTWAIT | MSG_NOSIGNAL))
         }
     }
-    shutdown(socket, Int32(SHUT_RDWR))
+    shutdown(socket, Int32(keepsReading ? SHUT_WR : SHUT_RDWR))
 }
 
 /// Raises this process's limit of open descriptors to `wanted`, or as far as the system allows.

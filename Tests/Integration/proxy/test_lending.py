@@ -12,8 +12,6 @@ from harness.ports import free_port
 from harness.proxy import RunningProxy, name_at
 from harness.waiting import eventually
 
-CURL_SEND_ERROR = 55
-
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason=f"{CANNOT} act as another user")
 
 
@@ -47,21 +45,16 @@ def test_another_user_gets_nothing(proxy, user):
 
 @needs_root
 def test_another_user_cannot_fill_the_disk(ensemble, proxy, tmp_path):
-    def start(token, *options, **how):
-        own = ("-H", f"Authorization: Bearer {token}", "-X", "PUT")
-        return proxy.curl("/v1/tree/copy", *own, *options, user=1234, **how)
-
     def upload(token, *options, **how):
-        return json.loads(start(token, *options, **how).communicate(timeout=20)[0])
+        own = ("-H", f"Authorization: Bearer {token}", "-X", "PUT")
+        curl = proxy.curl("/v1/tree/copy", *own, *options, user=1234, **how)
+        return json.loads(curl.communicate(timeout=20)[0])
 
+    assert upload("any", "-T", "/dev/zero")["status"] == 413
     with (tmp_path / "zeros").open("w+b") as zeros:
         zeros.truncate(5_000_000)
         chunked = ("-H", "Transfer-Encoding: chunked", "--data-binary", "@-")
         assert upload("any", *chunked, stdin=zeros)["status"] == 413
-    # An endless body is cut off, so curl's sending may fail before it has read the response.
-    endless = start("any", "-T", "/dev/zero")
-    answer = endless.communicate(timeout=20)[0]
-    assert endless.returncode == CURL_SEND_ERROR or json.loads(answer)["status"] == 413
     large = ("-H", "Content-Length: 5000000", "-H", "Expect: 100-continue", "-d", "")
     assert "own Unix user" in upload("any", *large)["detail"]
     proxy.http.put(znode("/copy"), "small").expect(201)
