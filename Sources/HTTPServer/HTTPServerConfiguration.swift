@@ -44,8 +44,8 @@ package struct HTTPServerConfiguration: Sendable {
     /// or if the client acknowledges nothing. The time is longer than `peerTimeout`, because the
     /// client's program may only be slow.
     package var stallTimeout: Duration = .seconds(30)
-    /// How much of a refused body is read and discarded. Some clients read the answer only after
-    /// they have sent the whole body.
+    /// How much of a refused body is read and discarded before the answer, and at most once more
+    /// after it. Some clients read the answer only after they have sent the whole body.
     package var drainLimitBytes = 16 * 1024 * 1024
     /// How long `stop` first continues to serve clients that are using their connections.
     package var drainTime = Duration.zero

@@ -70,7 +70,8 @@ final class Connection: @unchecked Sendable {
     var isWatched = false
     var peer: Peer = .open
     private(set) var traits: RequestTraits = RequestTraits()
-    /// Whether our code has ended the connection, and libmicrohttpd has not noticed it yet.
+    /// Whether our code has ended the connection or its sending side, and libmicrohttpd has not
+    /// noticed it yet.
     var isClosing = false
     /// Whether the connection ends after this answer, because the client or the server wants it.
     var endsConnection = false
