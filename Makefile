@@ -30,7 +30,7 @@ FIRST_LEVEL := contract/ compatibility/ \
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The commit of the release from which upgrades are tested.
-LAST_RELEASE := 97195da0
+LAST_RELEASE := 635a8de6
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run

@@ -21,6 +21,7 @@ COMMITS = {
     "0.6.0": "146a9b74",
     "0.7.0": "7995897a",
     "0.8.0": "97195da0",
+    "0.9.0": "635a8de6",
 }
 CONFIGURATION = "/etc/aviary/aviary.cfg"
 

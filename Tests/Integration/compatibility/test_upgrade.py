@@ -12,7 +12,7 @@ from harness.ensemble import Seat
 from harness.load import Load
 from harness.waiting import eventually
 
-VERSIONS = ["b223883", "2af00509", "4cecbe40", "e01a2121", "38845cf0", "146a9b74", "7995897a", "97195da0"]
+VERSIONS = ["b223883", "2af00509", "4cecbe40", "e01a2121", "38845cf0", "146a9b74", "7995897a", "97195da0", "635a8de6"]
 
 # The history of these folders gets older with every day.
 SETTINGS = {"history.retention.time": "9000d"}

@@ -150,7 +150,7 @@ def test_an_idle_node_writes_the_file_once_a_minute(node):
 
 
 @pytest.mark.old_binary
-def test_a_member_of_the_last_release_ignores_the_file_and_the_purposes(recommended):
+def test_a_member_of_the_last_release_keeps_the_file_and_the_marks(recommended):
     old = recommended.members[1]
     recommended.run("set", "/app/key", "x")
     recommended.run("mv", "/app", "/before")
@@ -165,7 +165,7 @@ def test_a_member_of_the_last_release_ignores_the_file_and_the_purposes(recommen
     recommended.run("cp", "/before", "/after", *current)
     assert recommended.run("get", "/after/key", *endpoint) == "x"
     assert "not shown" not in recommended.attempt("status", *endpoint).stderr
-    assert "runs 0.8" in recommended.attempt("cp", "/after", "/again", *endpoint).stderr
+    eventually(lambda: {"move", "copy"} <= set(kinds(timeline(old))), "it has all marks")
     old.process.terminate()
     earlier.runs(old, aviary.binary())
     old.start()

@@ -1,4 +1,4 @@
-"""An upgrade from the chart and the image of version 0.8."""
+"""An upgrade from the chart and the image of version 0.9."""
 
 import subprocess
 
@@ -10,7 +10,7 @@ from .control_plane import TOOLS
 
 pytestmark = pytest.mark.kubernetes
 
-RELEASE = "97195da0"
+RELEASE = "635a8de6"
 
 
 @pytest.fixture
@@ -23,7 +23,7 @@ def earlier_chart(tmp_path):
 
 @pytest.fixture
 def installed(cluster, earlier_chart, earlier_image):
-    """Gives the writer an ensemble of version 0.8."""
+    """Gives the writer an ensemble of version 0.9."""
     cluster.run(f"helm install aviary {earlier_chart} --set image={earlier_image}")
     cluster.wait_for_members(3)
     cluster.follow("Connecting a program")
@@ -32,7 +32,7 @@ def installed(cluster, earlier_chart, earlier_image):
 
 
 def test_an_upgrade_keeps_the_members_and_their_data(cluster, writer):
-    assert cluster.aviary("--version") == "0.8.0"
+    assert cluster.aviary("--version") == "0.9.0"
     cluster.follow("Upgrading")
     cluster.wait_for_members(3)
     assert cluster.aviary("--version") == cluster.run("aviary --version")
