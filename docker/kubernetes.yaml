@@ -72,7 +72,7 @@ spec:
                   matchLabels: { app.kubernetes.io/name: aviary }
       containers:
         - name: aviary
-          image: aviary:0.9.0
+          image: aviary:0.10.0
           args: [serve]
           env:
             - name: NAMESPACE

@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Aviary
-  version: 0.9.0
+  version: 0.10.0
   summary: ZooKeeper you can curl.
   description: |
     This document describes what this version serves. An unknown resource answers 404.

@@ -7,7 +7,7 @@ import Proxy
 import SetUp
 
 struct Aviary: AsyncParsableCommand {
-    static let version = "0.9.0"
+    static let version = "0.10.0"
 
     static let configuration = CommandConfiguration(
         commandName: "aviary",

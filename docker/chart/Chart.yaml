@@ -1,5 +1,5 @@
 apiVersion: v2
 name: aviary
 description: ZooKeeper you can curl
-version: 0.9.0
+version: 0.10.0
 kubeVersion: ">=1.31.0-0"
