@@ -200,10 +200,8 @@ extension Resource {
         static let continues: Traits = Traits(rawValue: 1 << 29)
         /// A read whose work grows with the subtree.
         static let walks: Traits = Traits(rawValue: 1 << 30)
-        /// Has the parameter `consistency`, but reads no znodes. Not every node of 0.8 accepts it here.
-        static let besideTree: Traits = Traits(rawValue: 1 << 31)
         /// Says `down` to a client whose token the node cannot check yet; see `UncheckedStatus`.
-        static let tellsCondition: Traits = Traits(rawValue: 1 << 32)
+        static let tellsCondition: Traits = Traits(rawValue: 1 << 31)
     }
 }
 

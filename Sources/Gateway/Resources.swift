@@ -108,15 +108,14 @@ extension Resource {
             "/v1/sessions", metric: "sessions",
             .get(
                 { $0.sessions.listSessions }, parameters: ["consistency", "maxStale"],
-                traits: [.administrative, .besideTree]),
+                traits: .administrative),
             .post(
                 { $0.sessions.openSession }, parameters: [],
                 traits: [.json, .unconditional, .opensSession, .repeatable])),
         Resource(
             "/v1/sessions/{id}", metric: "session",
             .get(
-                { $0.sessions.readSession }, parameters: ["consistency", "maxStale"],
-                traits: .besideTree),
+                { $0.sessions.readSession }, parameters: ["consistency", "maxStale"]),
             .delete(
                 { $0.sessions.closeSession }, parameters: [],
                 traits: [.unconditional, .endsSession, .repeatable])),
@@ -147,7 +146,7 @@ extension Resource {
                     "path", "scope", "since", "author", "except", "limit", "cursor", "consistency",
                     "maxStale",
                 ],
-                traits: [.administrative, .forOwners, .unconditional, .besideTree])),
+                traits: [.administrative, .forOwners, .unconditional])),
         Resource(
             "/v1/undo", metric: "undo",
             .post(
@@ -207,8 +206,7 @@ extension Resource {
             .get({ $0.cluster.readTimeline }, parameters: ["since", "until"], traits: .forMembers)),
         Resource(
             "/v1/cluster/members", metric: "members",
-            .get(
-                { $0.memberChanges.readMembers }, parameters: ["consistency"], traits: .besideTree),
+            .get({ $0.memberChanges.readMembers }, parameters: ["consistency"]),
             .post({ $0.memberChanges.addMember }, parameters: [], traits: [.json, .administrative])),
         Resource(
             "/v1/cluster/members/{member}", metric: "member",

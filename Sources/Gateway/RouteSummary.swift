@@ -11,14 +11,11 @@ package struct RouteSummary: Sendable {
     /// Whether it is a file of the dashboard or a health check, which is the same for every client.
     package let isImpersonal: Bool
     package let isProbe: Bool
-    package let isOfDocument: Bool
     package let opensSession: Bool
     /// Whether a second copy of this write does no harm.
     package let isRepeatable: Bool
     /// Whether the read continues from the cursor in the parameter `since`.
     package let hasCursor: Bool
-    /// Whether it reads the tree, and can ask for a certain freshness.
-    package let hasConsistency: Bool
     /// Whether its work grows with the data, so that a healthy node may be silent for long.
     package let mayTakeLong: Bool
     /// The longest wait that the request asks for; nil if it does not wait.
@@ -35,12 +32,9 @@ package struct RouteSummary: Sendable {
         uploads = traits.contains(.uploads)
         isImpersonal = !traits.isDisjoint(with: [.file, .probe])
         isProbe = resource?.traits.contains(.probe) == true
-        isOfDocument = resource?.traits.contains(.document) == true
         opensSession = resource?.traits.contains(.opensSession) == true
         isRepeatable = traits.contains(.repeatable)
         hasCursor = traits.contains(.continues)
-        hasConsistency =
-            operation?.parameters.contains("consistency") == true && !traits.contains(.besideTree)
         mayTakeLong = !traits.isDisjoint(with: [.administrative, .planned, .walks])
         // The node refuses a malformed wait at once.
         wait =

@@ -63,12 +63,9 @@ struct Forwarding: Sendable {
     /// `timeout` applies unless the client states its own. `isOfStranger` is true unless the request
     /// comes from the proxy's own user.
     init(
-        _ head: HTTPRequestHead, _ route: RouteSummary, body: [UInt8] = [],
-        isOfStranger: Bool = false, timeout: Duration,
-        now: ContinuousClock.Instant
-    )
-        throws(Problem)
-    {
+        _ head: HTTPRequestHead, _ route: RouteSummary, isOfStranger: Bool = false,
+        timeout: Duration, now: ContinuousClock.Instant
+    ) throws(Problem) {
         let query = try Query(head.rawQuery)
         let timeout = try Self.statedTimeout(head, query) ?? timeout
         manner = Self.manner(of: head, route, query)
@@ -82,24 +79,6 @@ struct Forwarding: Sendable {
         limit = route.isProbe ? .zero : timeout + (route.wait ?? .zero)
         worksWithoutLogin = route.isImpersonal
         isOfEvents = route.hasCursor
-        if Self.lacksConsistency(route, query) {
-            request = request.with(parameter: "consistency", "linearizable")
-        }
-        // A node of 0.8 would read and write text. But only without the parameter does a newer node refuse
-        // the form in which `aviary apply` of 0.8 sends its values, and numbers that a client has rounded.
-        // A node of 0.8 accepts no tag of the exact view.
-        var isFromExactView = false
-        if head.method == .put,
-            case .tags(let tags) = try EntityTagCondition.parse(head.headers.values("If-Match"))
-        {
-            isFromExactView = tags.allSatisfy(\.isOfExactView)
-        }
-        if route.isOfDocument, head.method != .options,
-            !query.contains("values"), !isFromExactView,
-            body.firstRange(of: #":{".":"#.utf8) == nil
-        {
-            request = request.with(parameter: "values", "exact")
-        }
         // A node prefers the parameter to the header. It explains why a new session has none.
         if let stated = try query.text("timeout"), !route.opensSession {
             request = request.with(parameter: "timeout", nil).with(
@@ -141,13 +120,6 @@ struct Forwarding: Sendable {
             let next = batch["next"]?.text
         else { return nil }
         return sent.with(parameter: "since", next)
-    }
-
-    /// Whether the client has chosen nothing for a read of the tree. A node of 0.8 would then answer from
-    /// its own state.
-    private static func lacksConsistency(_ route: RouteSummary, _ query: Query) -> Bool {
-        route.hasConsistency && !query.contains("consistency") && !query.contains("maxStale")
-            && !query.contains("at")
     }
 
     /// Some refusals, such as `no-outcome`, may end later, but not at another node. The client decides

@@ -59,9 +59,8 @@ final class ProxyHandler: HTTPHandler {
         do {
             try Forwarding.check(request.head, route, members: relay.anonymous.knownNodes.all)
             forwarding = try Forwarding(
-                request.head, route, body: request.body,
-                isOfStranger: lending.doubt(about: request.head) != nil, timeout: timeout, now: .now
-            )
+                request.head, route, isOfStranger: lending.doubt(about: request.head) != nil,
+                timeout: timeout, now: .now)
         } catch {
             return error.response()
         }

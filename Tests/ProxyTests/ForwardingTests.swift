@@ -90,7 +90,7 @@ import Testing
         let request = try forwarding("GET /v1/znodes/a?raw&wait=30s&until=deleted").request
         #expect(request.waitingForRest(now: start).target == request.target)
         let repeated = request.waitingForRest(now: start + .seconds(12))
-        #expect(repeated.target == "/v1/znodes/a?raw&until=deleted&consistency=linearizable")
+        #expect(repeated.target == "/v1/znodes/a?raw&until=deleted")
         #expect(repeated.headers["Prefer"] == "wait=18000ms")
         #expect(request.waitingForRest(now: start + .seconds(31)).headers["Prefer"] == "wait=1ms")
     }
@@ -113,42 +113,16 @@ import Testing
     @Test func `the client's timeout becomes a header, which an attempt can shorten`() throws {
         let request = try forwarding("GET /v1/znodes/a?raw&timeout=2s").request
         #expect(
-            request.target == "/v1/znodes/a?raw&consistency=linearizable"
+            request.target == "/v1/znodes/a?raw"
                 && request.headers["Request-Timeout"] == "2s")
         #expect(try forwarding("POST /v1/sessions?timeout=2s").request.target.contains("timeout"))
     }
 
     @Test(arguments: [
-        ("GET /v1/znodes/a", true), ("GET /v1/znodes/a?raw", true), ("POST /v1/reads", true),
-        ("GET /v1/locks/a?wait=5s", true), ("GET /v1/znodes/a?consistency=local", false),
-        ("GET /v1/znodes/a?maxStale=2s", false), ("GET /v1/znodes/a?at=10m", false),
-        ("GET /v1/history?path=/a", false), ("GET /v1/sessions", false), ("GET /v1/cluster", false),
-        ("GET /v1/cluster/members", false), ("PUT /v1/znodes/a", false),
+        "GET /v1/znodes/a", "GET /v1/znodes/a?maxStale=2s", "POST /v1/reads", "GET /v1/documents/a",
+        "PUT /v1/documents/a", "PATCH /v1/documents/a?prune=false",
     ])
-    func `a read of the tree that has chosen nothing becomes linearizable`(
-        line: String, isAdded: Bool
-    )
-        throws
-    {
-        for fields in [[], ["Aviary-Min-Zxid: 1"]] {
-            let target = try forwarding(line, fields).request.target
-            #expect(target.hasSuffix("consistency=linearizable") == isAdded)
-        }
-    }
-}
-
-extension ForwardingTests {
-    @Test(arguments: [
-        ("GET /v1/documents/a", "", true), ("PUT /v1/documents/a", #"{"a":1}"#, true),
-        ("GET /v1/documents/a?values=text", "", false), ("GET /v1/znodes/a", "", false),
-        ("PATCH /v1/documents/a", #"{"a":{".":1}}"#, false),
-    ])
-    func `a document is exact, also at a node of 0.8`(line: String, body: String, isAdded: Bool)
-        throws
-    {
-        let head = head(line, [], isVersion10: false)
-        let forwarding = try Forwarding(
-            head, RouteSummary(of: head), body: Array(body.utf8), timeout: .seconds(1), now: start)
-        #expect(forwarding.request.target.contains("values=exact") == isAdded)
+    func `a node gets the client's parameters, and no others`(line: String) throws {
+        #expect(try forwarding(line).request.target == line.split(separator: " ")[1])
     }
 }

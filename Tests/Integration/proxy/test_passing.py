@@ -30,6 +30,14 @@ def test_a_response_is_the_nodes(ensemble, proxy):
             assert passed.headers["Content-Length"] == own.headers["Content-Length"]
 
 
+def test_a_document_that_was_read_as_text_is_not_written_back_as_strings(proxy):
+    typed = {"pool": 20, "debug": False}
+    proxy.http.put(document("/typed"), typed).expect(200)
+    read = proxy.http.get(document("/typed", values="text")).expect(200)
+    proxy.http.put(document("/typed"), read.json, If_Match=read.etag).problem(400, "bad-request")
+    assert proxy.http.get(document("/typed")).json == typed
+
+
 def test_an_unknown_method_gets_the_known_ones(proxy):
     refused = proxy.http.request("PROPFIND", znode("/same")).expect(405)
     assert {"GET", "PUT", "DELETE"} <= set(refused.headers["Allow"].split(", "))
