@@ -102,9 +102,6 @@ extension AccessList {
     package var data: [UInt8] {
         JSONWriter.object { json in
             if !publicSubtrees.isEmpty || !issuers.issuers.isEmpty {
-                // A member of 0.8 expects these two first.
-                json.member("extended", true)
-                if issuers.hasSharedURL { json.member("shared", true) }
                 publicSubtrees.write(to: &json)
                 issuers.write(to: &json)
             }

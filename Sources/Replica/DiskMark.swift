@@ -7,8 +7,7 @@ package import ZnodeTree
 ///
 /// - Source: docs/internals/zab.md, "Integrity".
 package enum DiskMark {
-    /// The record of a member with this announcement, which is a JSON object. Members of 0.8 search
-    /// the announcement for exact bytes, so these stay.
+    /// The record of a member with this announcement, which is a JSON object.
     package static func record(_ mark: Zxid, announcement: [UInt8]) -> [UInt8] {
         let separator = announcement.count > 2 ? "," : ""
         let members = announcement.dropFirst().dropLast()
@@ -19,7 +18,7 @@ package enum DiskMark {
         guard let folder = tree.find(SystemPath.members) else { return [:] }
         var marks: [PeerID: Zxid] = [:]
         for (name, znode) in tree.namedChildren(of: folder) {
-            // A record that cannot be read has no mark, like that of a member of 0.8.
+            // A record that cannot be read has no mark, like those in old data and backups.
             guard let id = PeerID(String(decoding: name, as: UTF8.self)),
                 let record = try? JSONParser.parse(tree.data(of: znode) ?? [])
             else { continue }

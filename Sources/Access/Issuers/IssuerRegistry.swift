@@ -17,9 +17,6 @@ package struct IssuerRegistry: Equatable, Sendable {
 
     package subscript(name: String) -> Issuer? { issuers.first { $0.name == name } }
 
-    /// Whether two issuers have the same URL.
-    package var hasSharedURL: Bool { Set(terms.map(\.url)).count < issuers.count }
-
     /// For the preview of a restore.
     package var summary: [String] {
         issuers.map {

@@ -3,6 +3,6 @@
 ///
 /// - Source: docs/internals/trust.md, "The access list".
 enum AccessMark {
-    /// A member of 0.8 needs all three parts.
+    /// Members compare the whole text, so no part of it may go.
     static let bytes: [UInt8] = Array("aviary 7aviary 8aviary 9".utf8)
 }

@@ -30,8 +30,7 @@ final class PeerConnection: ChannelInboundHandler {
     func send(_ request: PeerRequest, _ complete: @escaping (PeerRequest.Outcome) -> Void) {
         (self.complete, maxBodyBytes) = (complete, request.maxBodyBytes)
         var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: request.target)
-        // Without `Aviary-Authors`, a member of 0.8 strips the authors from its history.
-        head.headers = ["Host": host, "Aviary-Authors": "true"]
+        head.headers = ["Host": host]
         if let proof = request.proof { head.headers.add(name: "\(PeerProof.header)", value: proof) }
         let pipeline = channel.pipeline.syncOperations
         pipeline.write(NIOAny(HTTPClientRequestPart.head(head)), promise: nil)

@@ -72,11 +72,9 @@ extension NodeSettings {
         let retention =
             replica.keyRetentionMs < KeyRetention.usualMs
             ? #""keyRetentionMs":\#(replica.keyRetentionMs),"# : ""
-        // Only members of 0.8 read the last line. They search for its exact bytes.
         announcement = Array(
             """
-            {"http":"\(configuration.http.address)",\(secure)\(retention)"version":"\(Aviary.version)",\
-            "largeRecords":true,"slots":true,"extended":true,"shared":true}
+            {"http":"\(configuration.http.address)",\(secure)\(retention)"version":"\(Aviary.version)"}
             """.utf8)
         waitLimit = configuration.http.waitLimit
         waitsPerAddress = configuration.http.waitLimitPerAddress

@@ -111,8 +111,6 @@ package struct JoinClient: Sendable {
                 json.member("replaces", ifPresent: replacing)
                 json.member("declaredAs", ifPresent: declaredAs)
             }.with(header: "Request-Timeout", "5s")
-            // Without these, a member of 0.8 refuses the join if it has an issuer or a public subtree.
-            .with(header: "Aviary-Extended", "true").with(header: "Aviary-Shared", "true")
         request.patience = .seconds(12)
         let answer = try await client.send(request.repeatable()).json()
         guard let id = answer["id"]?.integer, let generation = answer["generation"]?.integer else {
