@@ -85,7 +85,7 @@ public struct AviaryRequest: Sendable {
             ["consistency": Self.consistency(isLocal: isLocal), "values": values.rawValue])
     }
 
-    /// The value of the parameter. It is never left out, because a node of 0.8 has another default.
+    /// The value of the parameter `consistency`.
     package static func consistency(isLocal: Bool) -> String { isLocal ? "local" : "linearizable" }
 
     /// Without a tag, the node answers at once.

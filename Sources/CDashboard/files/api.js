@@ -129,8 +129,7 @@ const readsTree = /^(znodes|children|documents|acl|quotas|reads|search|sizes|tar
 async function readTree(target, send) {
   if (outdatedCause()) return send({ consistency: 'local' })
   try {
-    // A member of 0.8 has another default, and knows no such parameter for the history and for sessions.
-    return await send(/^(history|sessions)/.test(target) ? {} : { consistency: 'linearizable' })
+    return await send({})
   } catch (error) {
     if (error.status < 500 || !outdatedCause()) throw error
     return send({ consistency: 'local' })

@@ -22,7 +22,7 @@ import { typeOf } from './notes.js'
  * @param {string} path
  */
 const resource = path => 'documents' + escapePath(path)
-/** The editor, uploads and downloads state this, because a member of 0.8 has another default. */
+/** The view of the editor, uploads and downloads. Stating it also lets a write change only a number's spelling. */
 const values = 'exact'
 
 /** @param {string} path */

@@ -82,12 +82,11 @@ export function showEnsemble(main, signal) {
   }
 
   /**
-   * A member of 0.8 refuses the parameter, and has only the last hour.
    * @param {Period} wanted
    * @returns {Promise<Timeline>}
    */
   const read = wanted => request('cluster/timeline', { signal, query: wanted.isLong ? { since: wanted.since } : {} })
-    .then(({ json }) => timelineOf(json), error => error.code === 'bad-parameter' && wanted.isLong ? read(hour) : Promise.reject(error))
+    .then(({ json }) => timelineOf(json))
 
   async function load() {
     const isWell = state.cluster?.condition === 'ok'

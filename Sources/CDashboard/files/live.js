@@ -112,8 +112,7 @@ function eventsPanel(signal) {
   return h('section.card', h('header', h('h2', 'Events'), h('div.actions', status, pause, curl)), form, errors, list)
 }
 
-/** A member of 0.8 tells the time only of a new value. */
-const timeOf = event => time(['created', 'changed'].includes(event.type) ? event.stat.mtime : event.time ?? Date.now()).slice(11)
+const timeOf = event => time(['created', 'changed'].includes(event.type) ? event.stat.mtime : event.time).slice(11)
 
 const eventRow = (showsAuthor, number, moment, type, path, value, author) =>
   row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value), ...showsAuthor ? [h('div', author || '–')] : [])

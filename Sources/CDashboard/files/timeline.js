@@ -31,7 +31,7 @@ export const hourMs = 3_600_000
 const sameTroubleMs = 10_000
 
 /**
- * A member of 0.8 tells only the last hour, and has no changes.
+ * The defaults are for the time before the first answer.
  * @param {Partial<Timeline> & { now: number }} json
  * @returns {Timeline}
  */

@@ -54,7 +54,6 @@ struct HistoryCommand: ClientCommand {
                     [
                         "path": "\(path.path)", "scope": scope.scope.rawValue, "since": since?.text,
                         "limit": "\(min(10_000, limit))", "cursor": cursor, "author": author,
-                        // A member of 0.8 refuses the parameter.
                         "consistency": local ? "local" : nil,
                     ]
                 ).with(parameter: "except", each: except.map(\.text))

@@ -201,23 +201,12 @@ struct RecoveryCommand: AdministrativeCommand {
         let lines = try await withProgress("reading") { () throws(AviaryError) in
             try await held.send(Request(.GET, "/v1/recovery/tree").withLongTimeout()).body
         }
-        do {
-            try await rescue(lines, acl: nil, from: held, to: healthy)
-        } catch  where error.code == "open-acl" {
-            // A rescue keeps ACLs. A member of 0.8 does so anyway, and refuses the parameter.
-            try await rescue(lines, acl: "keep", from: held, to: healthy)
-        }
-    }
-
-    private func rescue(
-        _ lines: [UInt8], acl: String?, from held: EnsembleClient, to healthy: EnsembleClient
-    ) async throws(AviaryError) {
         let change = ConfirmedChange(name: "the rescue", approval: .tag) { isDryRun in
             Request(
                 .PUT, "/v1/tree", .root,
                 [
                     "onConflict": "skip", "dryRun": "\(isDryRun)", "atomic": "\(!size.inSteps)",
-                    "acl": acl,
+                    "acl": "keep",
                 ]
             ).with(body: lines).withLongTimeout()
         } show: { difference, asJSON in

@@ -83,23 +83,12 @@ struct StatusCommand: AdministrativeCommand {
     /// The lines about the last day.
     private func past(_ client: EnsembleClient) async -> [String] {
         do {
-            let timeline = try await timeline(since: "1d", client)
+            let request = Request(.GET, "/v1/cluster/timeline", nil, ["since": "1d"])
+            let timeline = try await client.send(request, within: .zero).json()
             return StatusText.past(of: timeline) { TimeText.local($0, "%H:%M:%S") }
         } catch {
             printNotice("the last day is not shown: \(error)")
             return []
-        }
-    }
-
-    private func timeline(since: String?, _ client: EnsembleClient) async throws(AviaryError)
-        -> JSONValue
-    {
-        do {
-            let request = Request(.GET, "/v1/cluster/timeline", nil, ["since": since])
-            return try await client.send(request, within: .zero).json()
-        } catch  where error.code == "bad-parameter" && since != nil {
-            // A member of 0.8 has only the last hour.
-            return try await timeline(since: nil, client)
         }
     }
 

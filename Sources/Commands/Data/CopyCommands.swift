@@ -25,11 +25,6 @@ struct CopyOptions: ParsableArguments {
             done = try await client.send(request.fenced().once())
         } catch  where error.code == "open-acl" {
             throw error.adding(advice: "The options are --acl inherit and --acl keep.")
-        } catch  where error.code == "no-route" {
-            throw AviaryError(
-                .other, code: error.code,
-                "this node runs 0.8, and cannot copy or move. Name an upgraded one with --endpoints"
-            )
         }
         let skipped = done.status == 204 ? [] : try done.json()[all: "skipped"].compactMap(\.string)
         if !skipped.isEmpty { printNotice("ephemerals are not copied: \(shortList(skipped))") }

@@ -109,9 +109,7 @@ struct SizeCommand: ClientCommand {
             try await client.send(request.withLongTimeout()).json()
         }
         if format.json { return output(json: total) }
-        // A node of 0.8 has its best choice in `mainChildren`.
-        let listed = total["mainChildren"]?.array ?? total[all: "children"]
-        let rows = ([total] + listed).map { part in
+        let rows = ([total] + total[all: "children"]).map { part in
             let place = part["name"]?.string.map { path.path.appending($0.utf8) } ?? path.path
             return [sizeText(part["bytes"]?.integer ?? 0), part[cell: "znodes"], "\(place)"]
         }

@@ -82,14 +82,12 @@ struct DocumentPlanner {
         _ wanted: Document, _ plan: NotePlan, at path: ZnodePath, replacing present: [UInt8]
     ) throws(Problem) {
         guard !change.statesExact else { return }
-        // `aviary apply` of 0.8 writes each plain value in this form.
         if plan.addsDotChild, wanted.children.isEmpty, path != change.path {
             throw Problem(
                 .badRequest,
                 """
                 An object whose only member is "." is ambiguous: it can mean a plain value. Send the \
-                value itself, or add values=exact to store the object. If `aviary apply` has sent \
-                this, upgrade it, or set AVIARY_VALUES=exact.
+                value itself, or add values=exact to store the object.
                 """, path: path)
         }
         // Most parsers of JSON turn 1.10 into 1.1, and round long numbers.

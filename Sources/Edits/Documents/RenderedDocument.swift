@@ -11,8 +11,8 @@ package final class RenderedDocument: Sendable {
     package let survey: SubtreeSurvey
     /// Empty if the subtree is too large.
     package let body: [UInt8]
-    /// A hash of the names, values and types. It ends with `e` in the exact view, so that a tag of a member
-    /// of 0.8, whose default is text, never stands for that view.
+    /// A hash of the names, values and types. It ends with `e` in the exact view, so that a write's
+    /// `If-Match` tells in which view the client has read the document.
     package let tag: EntityTag
     /// How long it takes to check the ACLs, in bytes of `InlineWork`.
     package let accessWork: Int

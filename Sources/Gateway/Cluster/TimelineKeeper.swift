@@ -128,7 +128,7 @@ final class TimelineKeeper: Sendable {
         guard !uptimes.isEmpty else { return }
         state.withLock { $0.noteAsked(at: node.wallClock) }
         for (id, _) in uptimes.sorted(by: { $0.value > $1.value }) {
-            // A member gets all that the other one has, without parameters that 0.8 would not know.
+            // A member gets the whole week without asking for it.
             let answer = await members.queryMember(
                 id, "/v1/cluster/timeline", maxBytes: Self.maxFileBytes)
             guard state.withLock({ $0.merge(answer, at: node.wallClock) }) == .incomplete else {

@@ -23,7 +23,7 @@ struct DocumentWrites: Sendable {
         guard values != .text else {
             throw Problem(
                 .badParameter,
-                "values=text is only a view for reading. A write keeps the types of its JSON, so leave the parameter out, or send values=exact. For a command or library of 0.8, set AVIARY_VALUES=exact."
+                "values=text is only a view for reading. A write keeps the types of its JSON, so leave the parameter out, or send values=exact."
             )
         }
         let mayDelete = try call.query.flag("prune", default: true)

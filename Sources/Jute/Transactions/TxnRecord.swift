@@ -9,7 +9,7 @@ package struct TxnRecord: Equatable, Sendable {
     /// The stored form of a `Attribution`. It follows the digest, where ZooKeeper stops
     /// reading.
     package let author: String?
-    /// It follows the author, where 0.8 stops reading.
+    /// It follows the author.
     package let purpose: Purpose?
     /// The bytes of the transaction, as in a log record and in a PROPOSAL.
     package let payload: [UInt8]

@@ -22,7 +22,9 @@ struct TimelineAccount {
 
     /// Nil for a refusal. `receivedAt` is nil for the file.
     init?(_ json: JSONValue, receivedAt: Int64?) {
-        guard let theirs = json["now"]?.integer, Self.possibleTimes ~= theirs else { return nil }
+        guard let theirs = json["now"]?.integer, Self.possibleTimes ~= theirs,
+            let from = json["from"]?.integer, Self.possibleTimes ~= from
+        else { return nil }
         let difference = (receivedAt ?? theirs) - theirs
         let offset = abs(difference) < Self.minOffsetMs ? 0 : difference
         self.offset = offset
@@ -45,8 +47,7 @@ struct TimelineAccount {
             }
         }
         var service = Track<Availability.Service>()
-        // A member of 0.8 tells the last hour, and has no `from`.
-        service.set(.served, during: min(end, time(json["from"]) ?? end - Timeline.hourMs)..<end)
+        service.set(.served, during: min(end, from + offset)..<end)
         for (period, _) in periods(json["unknown"]) { service.set(nil, during: period) }
         for (period, outage) in periods(json["outages"]) {
             service.set(Availability.Service(outage: outage), during: period)

@@ -88,7 +88,7 @@ extension Identity {
     package static let maxSpared: Int = 64
 
     /// Tells the leader that a guard with `unchanged` is not about ephemerals, or about these subtrees.
-    /// No client can prove these identities. A leader of 0.8 ignores them, and so refuses more.
+    /// No client can prove these identities.
     package static func sparing(_ subtrees: [ZnodePath]) -> [Identity] {
         let paths = subtrees.prefix(maxSpared).map { String(decoding: $0.bytes, as: UTF8.self) }
         return ([""] + paths).map { Identity(scheme: sparingScheme, id: $0) }

@@ -2,7 +2,7 @@ import JSON
 import Jute
 
 extension Document {
-    /// A member of 0.8 shows the entries of locks as keys. Each turn of a lock would restart a program.
+    /// A cache file that 0.8 has written can have the entries of locks as keys.
     var withoutLockEntries: Document {
         guard isObject else { return self }
         let kept = children.filter { EntryName.isShared($0.name[...]) == nil }.map { child in

@@ -74,7 +74,7 @@ struct DocumentOptions: ParsableArguments {
 extension Document {
     init(_ answer: Answer) throws(AviaryError) {
         do {
-            self = try Document(json: answer.body).withoutLockEntries
+            self = try Document(json: answer.body)
         } catch {
             throw AviaryError(.other, "the answer is no document: \(error)")
         }
