@@ -142,7 +142,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/release/Simulate --history --seeds 10000
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
-	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests'
+	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests|Outside(Number|Time)Tests'
 	$(INTEGRATION) $(WORKERS) $(CORES) -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 

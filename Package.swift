@@ -371,8 +371,8 @@ let package = Package(
         .testTarget(
             name: "MonitoringTests",
             dependencies: [
-                "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore", "Zab",
-                "ZnodeTree",
+                "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore",
+                "Simulation", "Zab", "ZnodeTree",
             ],
             swiftSettings: strict),
         // For tests with certificates.

@@ -66,8 +66,8 @@ package final class MeteredDisk: Disk {
 
     package func isLocked(_ path: String) throws(StorageError) -> Bool { try disk.isLocked(path) }
 
-    package func modificationTime(of path: String) throws(StorageError) -> Duration {
-        try disk.modificationTime(of: path)
+    package func statedModificationTime(of path: String) throws(StorageError) -> Duration {
+        try disk.statedModificationTime(of: path)
     }
 
     package func freeBytes(in directory: String) throws(StorageError) -> Int {

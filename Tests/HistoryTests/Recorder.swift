@@ -72,10 +72,11 @@ final class Recorder {
     var last: Zxid { zxid }
 
     @discardableResult
-    func apply(_ txn: Txn, session: SessionID = .none) -> TxnResult {
+    func apply(_ txn: Txn, session: SessionID = .none, at time: Int64? = nil) -> TxnResult {
         zxid = zxid.next
         let header = TxnHeader(
-            session: session, cxid: 0, zxid: zxid, time: Int64(zxid.counter) * 10, type: txn.type)
+            session: session, cxid: 0, zxid: zxid, time: time ?? Int64(zxid.counter) * 10,
+            type: txn.type)
         let result = tree.apply(TxnRecord(header: header, txn: txn, digest: nil))
         results.append(result)
         if !result.changes.isEmpty { all.append(HistoricTransaction(result)) }

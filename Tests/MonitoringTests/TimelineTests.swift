@@ -166,23 +166,6 @@ import Testing
         #expect(try node.periods("unknown") == ["0-49"] && node.lane(2) == "49 held")
     }
 
-    @Test func `no number of another member makes the timeline trap`() throws {
-        let numbers = ["0", "-1", "10020000", "1125899906842624", "9223372036854775807", "null"]
-        for (now, from, to) in numbers.flatMap({ a in
-            numbers.flatMap { b in numbers.map { (a, b, $0) } }
-        }) {
-            let span =
-                #"[{"from":\#(from),"to":\#(to),"time":\#(from),"state":"down","kind":"alarm","text":"","writesPerSecond":\#(to)}]"#
-            let answer =
-                #"{"now":\#(now),"outages":\#(span),"samples":\#(span),"incidents":\#(span),"lanes":[{"member":1,"spans":\#(span)}]}"#
-            var node = Watcher(1, from: 48)
-            node.see("follower follower leader", until: 52)
-            _ = try node.timeline.merge(JSONParser.parse(Array(answer.utf8)), at: node.now)
-            node.see("follower follower leader", until: 53)
-            #expect(try node.lane(1).hasSuffix("following"))
-        }
-    }
-
     @Test func `a clock that is set back drops its future, and an answer has the last hour`() throws
     {
         var node = survivor()

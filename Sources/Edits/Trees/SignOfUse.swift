@@ -54,7 +54,7 @@ struct SignOfUse: Equatable {
             guard let time else { return Int(now.version) }
             let path = difference.path(of: entry)
             let isCounter =
-                CounterSign.isBusy(writes: Int(now.version), ageMs: time - now.ctime)
+                CounterSign.isBusy(writes: Int(now.version), ageMs: time - now.ctime.madePlausible)
                 && CounterSign.goesBack(
                     from: difference.currentTree.value(at: path),
                     to: entry.target.map { _ in difference.targetTree.value(at: path) })

@@ -56,7 +56,8 @@ package struct LeaderPreference: Sendable {
 extension Alarm {
     fileprivate var hindersLeader: Bool {
         switch self {
-        case .noSpace, .diskFailed, .slowDisk, .digestMismatch, .digestDiffers, .held, .lostData:
+        case .noSpace, .diskFailed, .filesLost, .slowDisk, .digestMismatch, .digestDiffers, .held,
+            .lostData:
             true
         case .diskLow, .backupFailed, .clockJump, .clockSkew, .stranger, .historyLost: false
         }

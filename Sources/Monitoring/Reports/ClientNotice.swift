@@ -24,7 +24,7 @@ package struct ClientNotice: Equatable, Sendable, JSONWritable {
     init?(_ json: JSONValue) {
         guard let kind = json["kind"]?.text.flatMap(Kind.init), let name = json["name"]?.string
         else { return nil }
-        self.init(kind, name: name, daysLeft: json["daysLeft"]?.integer ?? 0)
+        self.init(kind, name: name, daysLeft: json["daysLeft"]?.figure ?? 0)
     }
 
     package func write(to json: inout JSONWriter) {

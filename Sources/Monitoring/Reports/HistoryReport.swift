@@ -42,9 +42,9 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
         }
         self.floor = floor
         if let source = json["fetch"]?["from"]?.integer,
-            let bytes = json["fetch"]?["bytes"]?.integer
+            let bytes = json["fetch"]?["bytes"]?.figure
         {
-            fetch = Fetch(source: source, bytes: Int(max(0, bytes)))
+            fetch = Fetch(source: source, bytes: Int(bytes))
         }
         awaited = json["waitsFor"]?.integer
         shortfall = json["shortfall"]?.text.flatMap(HistoryFetch.Shortfall.init)

@@ -81,8 +81,8 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
             }
         }
         clientNotices = (json?["clientNotices"]?.array ?? []).compactMap(ClientNotice.init)
-        certificateEnd = json?["certificateEnd"]?.integer.map { max(0, $0) }
-        authorityEnd = json?["authorityEnd"]?.integer
+        certificateEnd = json?["certificateEnd"]?.figure
+        authorityEnd = json?["authorityEnd"]?.figure
         tokensDigest = json?["tokensDigest"]?.text
         webURLs = (json?["web"]?.array ?? []).compactMap(\.text).filter(Self.isWebURL)
         makesBackups = json?["makesBackups"] == .bool(true)

@@ -59,9 +59,9 @@ package struct PeerReport: Equatable, Sendable {
         self.phase = phase
         self.zxid = zxid
         self.isSynchronized = isSynchronized
-        lag = PeerReport.age(object["lagMs"])
+        lag = PeerReport.duration(object["lagMs"])
         isLeftBehind = object["behind"] == .bool(true)
-        epoch = object["epoch"]?.integer
+        epoch = object["epoch"]?.figure
         self.version = version
         self.alarms = alarms.compactMap(\.text)
         if case .object(let told)? = object["digests"] {
@@ -78,9 +78,9 @@ package struct PeerReport: Equatable, Sendable {
         wouldLose = PendingLoss(object["wouldLose"])
         ensemble = object["ensemble"]?.text
         setUp = MemberSetUp(object["setUp"])
-        time = object["time"]?.integer.map { .milliseconds($0) }
-        if let total = object["disk"]?["totalBytes"]?.integer,
-            let free = object["disk"]?["freeBytes"]?.integer
+        time = PeerReport.duration(object["time"])
+        if let total = object["disk"]?["totalBytes"]?.figure,
+            let free = object["disk"]?["freeBytes"]?.figure
         {
             disk = DiskSpace(totalBytes: total, freeBytes: free)
         }
@@ -93,10 +93,10 @@ package struct PeerReport: Equatable, Sendable {
                 continue
             }
             var told = Peer(isUp: isUp, failure: other["failure"]?.text)
-            told.lastContact = PeerReport.age(other["lastContactMs"])
+            told.lastContact = PeerReport.duration(other["lastContactMs"])
             for heard in other["hears"]?.array ?? [] {
                 guard let id = heard["id"]?.integer else { continue }
-                told.hears[id] = PeerReport.age(heard["lastContactMs"])
+                told.hears[id] = PeerReport.duration(heard["lastContactMs"])
             }
             peers[id] = told
         }
@@ -107,10 +107,8 @@ package struct PeerReport: Equatable, Sendable {
         role == "leader" && ensemble == name && epoch.map { $0 < currentEpoch } == true
     }
 
-    /// A duration in a report; nil for a number that no member would send. Calculations with such a
-    /// number could overflow.
-    private static func age(_ value: JSONValue?) -> Duration? {
-        value?.integer.flatMap { (0...(1 << 40)).contains($0) ? .milliseconds($0) : nil }
+    private static func duration(_ value: JSONValue?) -> Duration? {
+        value?.figure.map { .milliseconds($0) }
     }
 }
 
@@ -131,7 +129,7 @@ package struct NodeAnnouncement: Equatable, Sendable {
         self.http = http
         hasTLS = object["tls"] == .bool(true)
         version = object["version"]?.text
-        keyRetentionMs = object["keyRetentionMs"]?.integer.map { max(0, $0) }
+        keyRetentionMs = object["keyRetentionMs"]?.figure
     }
 
     /// Whether the text is only a host and a port. Other text could make a URL lead to a different

@@ -21,10 +21,10 @@ package struct PendingLoss: Equatable, Sendable, JSONWritable {
 
     /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
-        guard let writes = json?["writes"]?.integer else { return nil }
+        guard let writes = json?["writes"]?.figure else { return nil }
         self.writes = writes
-        transactions = json?["transactions"]?.integer
-        lastWrite = json?["lastWrite"]?.integer
+        transactions = json?["transactions"]?.figure
+        lastWrite = json?["lastWrite"]?.figure
     }
 
     package func write(to json: inout JSONWriter) {

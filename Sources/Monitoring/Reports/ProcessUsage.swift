@@ -15,14 +15,14 @@ package struct ProcessUsage: Equatable, Sendable, JSONWritable {
 
     /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
-        guard let cpu = json?["cpuPercent"]?.integer, let memory = json?["memoryBytes"]?.integer,
-            let uptime = json?["uptimeMs"]?.integer, let states = json?["statesReceived"]?.integer
+        guard let cpu = json?["cpuPercent"]?.figure, let memory = json?["memoryBytes"]?.figure,
+            let uptime = json?["uptimeMs"]?.figure, let states = json?["statesReceived"]?.figure
         else { return nil }
         cpuPercent = cpu
         memoryBytes = memory
         uptimeMs = uptime
         statesReceived = states
-        backupAgeMs = json?["backupAgeMs"]?.integer
+        backupAgeMs = json?["backupAgeMs"]?.figure
     }
 
     package func write(to json: inout JSONWriter) {

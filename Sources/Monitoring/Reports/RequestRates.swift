@@ -26,16 +26,16 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
 
     /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
-        guard let reads = json?["readsPerSecond"]?.integer,
-            let writes = json?["writesPerSecond"]?.integer, let waiting = json?["waiting"]?.integer
+        guard let reads = json?["readsPerSecond"]?.figure,
+            let writes = json?["writesPerSecond"]?.figure, let waiting = json?["waiting"]?.figure
         else { return nil }
         readsPerSecond = reads
         writesPerSecond = writes
-        failedReadsPerSecond = json?["failedReadsPerSecond"]?.integer ?? 0
-        failedWritesPerSecond = json?["failedWritesPerSecond"]?.integer ?? 0
+        failedReadsPerSecond = json?["failedReadsPerSecond"]?.figure ?? 0
+        failedWritesPerSecond = json?["failedWritesPerSecond"]?.figure ?? 0
         self.waiting = waiting
-        p50Us = json?["p50Us"]?.integer
-        p99Us = json?["p99Us"]?.integer
+        p50Us = json?["p50Us"]?.figure
+        p99Us = json?["p99Us"]?.figure
         isShedding = json?["shedding"] == .bool(true)
     }
 

@@ -9,7 +9,7 @@ struct ChangeLog: Sendable {
     private var kinds: [ChangeMark.Kind: Tally<Zxid>] = [:]
 
     mutating func add(_ mark: ChangeMark) {
-        guard TimelineAccount.possibleTimes ~= mark.time else { return }
+        guard Int64.plausible ~= mark.time else { return }
         kinds[mark.kind, default: Tally()].add(
             .init(times: mark.time...mark.time, detail: mark.zxid))
     }

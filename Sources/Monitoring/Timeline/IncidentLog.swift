@@ -32,7 +32,7 @@ struct IncidentLog: Sendable {
 
     /// Begins with the record of an earlier process of this node.
     mutating func restore(from account: TimelineAccount, startedAt: Int64) {
-        take(from: account, during: [.min..<startedAt])
+        take(from: account, during: [0..<startedAt])
         add(Self.return(of: own), at: startedAt)
     }
 

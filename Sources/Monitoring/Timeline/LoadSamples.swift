@@ -22,15 +22,15 @@ struct LoadSamples: Sendable {
         init(_ json: JSONValue, time: Int64, intervalMs: Int64) {
             self.time = time
             views = intervalMs / 250
-            reads = views * bounded(json["readsPerSecond"]?.integer)
-            writes = views * bounded(json["writesPerSecond"]?.integer)
-            failedReads = views * bounded(json["failedReadsPerSecond"]?.integer)
-            failedWrites = views * bounded(json["failedWritesPerSecond"]?.integer)
-            waiting = bounded(json["waiting"]?.integer)
-            sessions = bounded(json["sessions"]?.integer)
-            p50Us = json["p50Us"]?.integer
-            p99Us = json["p99Us"]?.integer
-            diskPercent = json["diskPercent"]?.integer
+            reads = views * bounded(json["readsPerSecond"]?.figure)
+            writes = views * bounded(json["writesPerSecond"]?.figure)
+            failedReads = views * bounded(json["failedReadsPerSecond"]?.figure)
+            failedWrites = views * bounded(json["failedWritesPerSecond"]?.figure)
+            waiting = bounded(json["waiting"]?.figure)
+            sessions = bounded(json["sessions"]?.figure)
+            p50Us = json["p50Us"]?.figure
+            p99Us = json["p99Us"]?.figure
+            diskPercent = json["diskPercent"]?.figure
         }
 
         mutating func add(_ view: ClusterView) {
@@ -48,7 +48,7 @@ struct LoadSamples: Sendable {
             p50Us = (traffic.map(\.p50Us) + [p50Us]).compactMap(\.self).max()
             p99Us = (traffic.map(\.p99Us) + [p99Us]).compactMap(\.self).max()
             for disk in view.members.compactMap(\.disk)
-            where disk.freeBytes >= 0 && disk.totalBytes >= 100 {
+            where disk.totalBytes >= 100 {
                 diskPercent = max(diskPercent ?? 0, 100 - disk.freeBytes / (disk.totalBytes / 100))
             }
         }

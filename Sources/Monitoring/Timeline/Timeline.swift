@@ -38,7 +38,7 @@ package struct Timeline: Sendable {
     private var markCount: Int = 0
     private var lastRoutineMinute: Int64 = 0
     private var quorum: QuorumVerifier?
-    private var lastRecord: Int64?
+    private(set) var lastRecord: Int64?
     /// The end of this node's last pause. It has heard nobody before that, so it dates no failure earlier.
     private var awakeSince: Int64 = 0
     /// The time of the start or of the end of a pause, until the views count.
@@ -66,7 +66,7 @@ package struct Timeline: Sendable {
         let lastSign = min(max(account.end, lastWrite ?? 0), startedAt)
         availability.restore(from: account, of: node, stop: lastSign..<startedAt)
         if !isCurrent { availability.forget(min(account.end, lastSign)..<lastSign) }
-        load.take(from: account, during: [.min..<startedAt])
+        load.take(from: account, during: [0..<startedAt])
         incidents.restore(from: account, startedAt: startedAt)
         changes.take(from: account)
     }
@@ -163,7 +163,7 @@ package struct Timeline: Sendable {
         detail: Detail = .reduced
     ) {
         let end = lastRecord ?? now
-        let from = min(max(since ?? end - Self.hourMs, end - Self.lengthMs), end)
+        let from = min(max(since ?? end - Self.hourMs, end - Self.lengthMs, 0), end)
         // The time of a change comes from the leader's clock, which may be ahead.
         let period = from..<max(from, until.map { min($0, Int64.max - 1) + 1 } ?? .max)
         json.member("now", now)

@@ -15,16 +15,12 @@ struct TimelineAccount {
     /// By how much the member's clock is behind.
     private let offset: Int64
 
-    /// No clock shows a later time, and no sum of two such times overflows.
-    static let possibleTimes: ClosedRange<Int64> = 0...1 << 50
     /// A smaller difference of the clocks may be the time that the answer has taken.
     private static let minOffsetMs: Int64 = 1_000
 
     /// Nil for a refusal. `receivedAt` is nil for the file.
     init?(_ json: JSONValue, receivedAt: Int64?) {
-        guard let theirs = json["now"]?.integer, Self.possibleTimes ~= theirs,
-            let from = json["from"]?.integer, Self.possibleTimes ~= from
-        else { return nil }
+        guard let theirs = json["now"]?.figure, let from = json["from"]?.figure else { return nil }
         let difference = (receivedAt ?? theirs) - theirs
         let offset = abs(difference) < Self.minOffsetMs ? 0 : difference
         self.offset = offset
@@ -35,9 +31,9 @@ struct TimelineAccount {
         // The member's record ends a moment before its answer.
         let spans = (json["lanes"]?.array ?? []).compactMap { $0["spans"]?.array?.last }
         let ends = (spans + (json["unknown"]?.array ?? []).suffix(1)).compactMap {
-            $0["to"]?.integer
+            $0["to"]?.figure
         }
-        let end = min(theirs, max(0, ends.max() ?? 0)) + offset
+        let end = min(theirs, ends.max() ?? 0) + offset
         self.end = end
         func periods(_ list: JSONValue?) -> [(period: Period, json: JSONValue)] {
             (list?.array ?? []).suffix(Track<Availability.Service>.maxSpans).compactMap { each in
@@ -71,7 +67,7 @@ struct TimelineAccount {
     func time(_ value: JSONValue?) -> Int64? { Self.time(value, offset: offset) }
 
     private static func time(_ value: JSONValue?, offset: Int64) -> Int64? {
-        value?.integer.flatMap { possibleTimes ~= $0 ? $0 + offset : nil }
+        value?.figure.map { $0 + offset }
     }
 
     /// Reads what `Tally.Entry.writeTimes` has written.
@@ -79,7 +75,7 @@ struct TimelineAccount {
         .Entry?
     {
         guard let last = time(json["time"], offset: offset) else { return nil }
-        let count = max(1, Int64(Int32(clamping: json["count"]?.integer ?? 1)))
+        let count = max(1, Int64(Int32(clamping: json["count"]?.figure ?? 1)))
         let first = count > 1 ? time(json["firstTime"], offset: offset) ?? last : last
         return .init(times: min(first, last)...last, count: count, detail: detail)
     }

@@ -14,6 +14,9 @@ package final class MemoryDisk: Disk {
     /// Called with the path before each sync of a file.
     package let beforeSync: Mutex<(@Sendable (String) -> Void)?> = Mutex(nil)
 
+    /// Called after each write, sync and change of a name, also if it has failed.
+    let afterChange: Mutex<(@Sendable () -> Void)?> = Mutex(nil)
+
     package init() {}
 
     /// Whether the next sync of a file or directory fails. After a failed sync of a file, its data
@@ -153,7 +156,7 @@ package final class MemoryDisk: Disk {
         try withVolume { volume throws(StorageError) in volume.isLocked(path) }
     }
 
-    package func modificationTime(of path: String) throws(StorageError) -> Duration {
+    package func statedModificationTime(of path: String) throws(StorageError) -> Duration {
         try withVolume { volume throws(StorageError) in try volume.modificationTime(of: path) }
     }
 
@@ -169,7 +172,13 @@ package final class MemoryDisk: Disk {
     fileprivate func withVolume<Result: Sendable>(
         _ body: (inout MemoryVolume) throws(StorageError) -> Result
     ) throws(StorageError) -> Result {
-        try state.withLock { volume throws(StorageError) in try body(&volume) }
+        var isChanged = false
+        defer { if isChanged { afterChange.withLock { $0 }?() } }
+        return try state.withLock { volume throws(StorageError) in
+            let before = volume.changes
+            defer { isChanged = volume.changes != before }
+            return try body(&volume)
+        }
     }
 }
 

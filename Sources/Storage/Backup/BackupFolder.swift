@@ -23,7 +23,7 @@ package struct BackupFolder: Sendable {
         let names = Set(try disk.names(in: path))
         return names.compactMap(SnapshotName.init(fileName:))
             .filter {
-                $0.compression == .none && names.contains($0.fileName + Self.manifestSuffix)
+                $0 == SnapshotName($0.zxid) && names.contains($0.fileName + Self.manifestSuffix)
             }
             .map(\.zxid).sorted(by: >)
     }

@@ -1,3 +1,5 @@
+import Jute
+
 /// The few file operations that storage needs, on a real disk or on a simulated one.
 ///
 /// Paths are absolute or relative to the working directory, with `/` between names. Written bytes
@@ -41,8 +43,8 @@ package protocol Disk: AnyObject, Sendable {
     /// Whether any process, including this one, holds the lock now. Does not create the lock file.
     func isLocked(_ path: String) throws(StorageError) -> Bool
 
-    /// When a file was last written, as time since 1970.
-    func modificationTime(of path: String) throws(StorageError) -> Duration
+    /// Only for `modificationTime`. A file can state any time.
+    func statedModificationTime(of path: String) throws(StorageError) -> Duration
 
     /// How many bytes this process can still write to the disk of a directory.
     func freeBytes(in directory: String) throws(StorageError) -> Int
@@ -143,6 +145,12 @@ extension DiskFile {
 
 extension Disk {
     package func size(of path: String) throws(StorageError) -> Int { try open(path, .read).size() }
+
+    /// When a file was last written, as a plausible time since 1970.
+    package func modificationTime(of path: String) throws(StorageError) -> Duration {
+        let stated = try statedModificationTime(of: path)
+        return min(max(.zero, stated), .milliseconds(Int64.plausible.upperBound))
+    }
 
     /// The whole content of a small file, or nil if there is no such file.
     package func content(of path: String) throws(StorageError) -> [UInt8]? {

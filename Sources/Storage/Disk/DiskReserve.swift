@@ -203,8 +203,8 @@ final class ReservedDisk: Disk {
         try disk.lock(path)
     }
 
-    func modificationTime(of path: String) throws(StorageError) -> Duration {
-        try disk.modificationTime(of: path)
+    func statedModificationTime(of path: String) throws(StorageError) -> Duration {
+        try disk.statedModificationTime(of: path)
     }
 
     func freeBytes(in directory: String) throws(StorageError) -> Int {

@@ -105,7 +105,7 @@ package final class PosixDisk: Disk {
         }
     }
 
-    package func modificationTime(of path: String) throws(StorageError) -> Duration {
+    package func statedModificationTime(of path: String) throws(StorageError) -> Duration {
         var status = stat()
         if stat(path, &status) != 0 { throw lastError(.examine, path) }
         return .seconds(status.st_mtim.tv_sec) + .nanoseconds(status.st_mtim.tv_nsec)

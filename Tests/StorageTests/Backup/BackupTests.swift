@@ -57,6 +57,28 @@ import Testing
         return schedule.status
     }
 
+    @Test(arguments: (0..<40).map { testSeed &* 1_000 &+ $0 })
+    func `a backup is made beside files with any name and time, at any clock`(seed: UInt64)
+        async throws
+    {
+        var random = Simulation.SeededGenerator(seed: seed)
+        let today: Int64 = 1_800_000_000_000
+        for _ in 0..<Int.random(in: 1...4, using: &random) {
+            let digits = Zxid(rawValue: random.extreme(near: 1 << 32)).fileSuffix
+            let name = "snapshot." + (random.oneIn(4) ? digits.uppercased() : digits)
+            disk.time = .seconds(random.extreme(near: today / 1_000))
+            for file in [name, name + ".sha256"] {
+                try disk.write(random.oneIn(2) ? [] : [1], as: file, in: "backups/here")
+            }
+        }
+        let schedule = makeSchedule(now: random.wrongClock(near: today))
+        #expect(await schedule.resume() <= .seconds(1))
+        let zxid = try write(7)
+        await schedule.takeBackup { zxid }
+        await schedule.maintainFolder()
+        #expect(try schedule.status.failed == 0 && folder.list().contains(zxid))
+    }
+
     @Test(arguments: [(100, 11), (20, 3), (19, 2), (0, 1), (-100, 0)])
     func `space remains for the next snapshot and its copy`(spare: Int, capacity: Int) {
         #expect(
