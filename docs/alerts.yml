@@ -58,7 +58,7 @@ groups:
           summary: "{{ $labels.instance }} is far behind, and serves old values. Run `aviary status`."
 
       - alert: AviaryCriticalAlarm
-        expr: aviary_alarm{alarm=~"no-space|disk-failed|digest-.*"} == 1
+        expr: aviary_alarm{alarm=~"no-space|disk-failed|files-lost|digest-.*"} == 1
         keep_firing_for: 2m
         labels: {severity: critical}
         annotations:
@@ -73,7 +73,7 @@ groups:
           summary: A member is held, because joining would discard data. Run `aviary status`.
 
       - alert: AviaryAlarm
-        expr: aviary_alarm{alarm!~"held|no-space|disk-failed|digest-.*"} == 1
+        expr: aviary_alarm{alarm!~"held|no-space|disk-failed|files-lost|digest-.*"} == 1
         for: 5m
         keep_firing_for: 2m
         labels: {severity: warning}

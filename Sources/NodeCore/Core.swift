@@ -39,7 +39,7 @@ package final class Core {
     package private(set) var replica: Replica?
     /// Nil without a client port, and after the node has stopped.
     package var service: (any ReplicaThreadService)?
-    package private(set) var participation = Participation.active
+    package internal(set) var participation = Participation.active
     /// The last `DiskMark` that this process has announced.
     package internal(set) var diskMark: Zxid = .zero
 
@@ -271,13 +271,15 @@ package final class Core {
         guard let next = participation.afterStorageError(cause, monitorsSpace: space.isWatched)
         else { return }
         let wasActive = exchange(&participation, with: next).isActive
-        if case .lostFiles = cause {
+        if next == .rewriting {
             logger.critical("\(reason): \(cause): this node refuses writes until it has new files")
             schedule { $0.rewriteFiles() }
         } else if next.hasFailed {
             logger.critical("\(reason): \(error): this node takes no part any more, and ends")
             // In this time, the other members poll this node, and read the reason in its status.
-            schedule(after: 3_000) { $0.host.fail("\(reason): \(error)") }
+            schedule(after: 3_000) { core in
+                if core.mayForgetState() { core.host.fail("\(reason): \(error)") }
+            }
         } else {
             logger.critical("\(reason): \(error): this node takes no part until there is room")
             space.didLeaveEnsemble(needing: bytes)
@@ -307,7 +309,8 @@ package final class Core {
 
     func handleSpaceMeasurement(_ found: SpaceMonitor.Measurement) {
         guard let replica,
-            space.applyRemedies(found, replica: replica, participation: participation)
+            space.applyRemedies(found, replica: replica, participation: participation),
+            mayForgetState()
         else { return }
         logger.notice("there is room again: this node restarts")
         recoveryCoordinator.restartNow()

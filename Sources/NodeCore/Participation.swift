@@ -11,7 +11,9 @@ package enum Participation: Equatable, Sendable {
     case restarting
     /// It restarts when its disk has space again.
     case waitingForSpace
-    /// Its process is about to end. After `.lostFiles`, it writes its state again instead.
+    /// Its files were deleted. It restarts when it has written its state again.
+    case rewriting
+    /// Its process is about to end, unless its folder has got other data.
     case failed(StorageError, wasFull: Bool)
     case stopped
 
@@ -21,14 +23,16 @@ package enum Participation: Equatable, Sendable {
     package var lacksSpace: Bool {
         switch self {
         case .waitingForSpace, .failed(_, wasFull: true): true
-        case .active, .restarting, .failed, .stopped: false
+        case .active, .restarting, .rewriting, .failed, .stopped: false
         }
     }
 
     /// What follows a failure of the disk; nil if nothing changes. A node that does not watch its free
     /// space cannot come back.
     func afterStorageError(_ error: StorageError, monitorsSpace: Bool) -> Participation? {
-        if hasFailed || self == .stopped { return nil }
+        if self == .rewriting || self == .stopped { return nil }
+        if case .lostFiles = error { return .rewriting }
+        if hasFailed { return nil }
         guard error.isLackOfSpace, monitorsSpace else { return .failed(error, wasFull: lacksSpace) }
         return isActive ? .waitingForSpace : nil
     }

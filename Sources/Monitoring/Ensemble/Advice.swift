@@ -218,6 +218,11 @@ extension Alarm {
                     true, "could not write to its disk, and has left the ensemble.",
                     "Check or replace the disk, then start the node again."
                 )
+            case .filesLost:
+                (
+                    true, "has left the ensemble, because its files were deleted while it ran.",
+                    "Do not restart it: its memory may have the only copy of the data. Make room on its disk. It then writes the data again, and comes back by itself. If this lasts, its log says why."
+                )
             case .digestMismatch, .digestDiffers:
                 (
                     true, "may have other data than the other nodes.",

@@ -11,6 +11,8 @@ package enum Alarm: String, CaseIterable, Sendable {
     /// A write or sync of the disk has failed. The node has left the ensemble, and its process
     /// ends.
     case diskFailed = "disk-failed"
+    /// The node's files were deleted while it ran, and only its memory has its state.
+    case filesLost = "files-lost"
     /// An `fdatasync` takes longer than the configured limit, or did so a short time ago.
     case slowDisk = "slow-disk"
     /// A short time ago, the node's wall clock was changed by more than a second.

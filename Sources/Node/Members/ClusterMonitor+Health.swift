@@ -165,6 +165,7 @@ extension ClusterMonitor {
         if !status.strangers.isEmpty { alarms.append(.stranger) }
         if status.isOutOfSpace { alarms.append(.noSpace) }
         if status.hasDiskFailed { alarms.append(.diskFailed) }
+        if status.hasLostFiles { alarms.append(.filesLost) }
         let repair = repair.withLock { $0 }
         switch repair.verdict {
         case .same, .outvotes: if repair.isMemoryDamaged { alarms.append(.digestDiffers) }

@@ -33,6 +33,8 @@ package struct NodeStatus: Sendable {
     package var waitsForSpace: Bool
     /// Whether a write or sync has failed. The node has then left the ensemble.
     package var hasDiskFailed: Bool
+    /// Whether the node's files were deleted, and it has not written its state again yet.
+    package var hasLostFiles: Bool = false
     /// Whether a sync of the log takes too long now, or did so within `cluster.alarmTime`.
     package var isDiskSlow = false
     package var slowSyncs = 0

@@ -85,7 +85,7 @@ struct StatusBuilder {
             hasServed: hasServed,
             isOutOfSpace: space.isFullHere, isTreeFull: space.isMemoryLow,
             treePercent: space.treePercent, waitsForSpace: participation.lacksSpace,
-            hasDiskFailed: participation.hasFailed,
+            hasDiskFailed: participation.hasFailed, hasLostFiles: participation == .rewriting,
             maxLostTransactions: peer.state.maxLostTransactions,
             learners: hasLeft ? [] : peer.learners,
             connected: hasLeft ? [] : connected,

@@ -30,13 +30,24 @@ extension DataDirectory {
     package func checkFilesRemain() throws(StorageError) {
         try markers.checkFoldersNotReplaced()
         if try markers.hasPendingReplacement() { return }
-        guard try disk.names(in: snapshotPath).contains(where: FileNames.isSnapshot) else {
+        guard let snapshot = try snapshots.names().first else {
             throw .lostFiles("the snapshots in \(snapshotPath) were deleted")
         }
+        let names = try disk.names(in: logPath)
+        let logs = names.compactMap(FileNames.log(named:))
         if let log = try disk.expectedLog(in: logPath), log > .zero,
             try disk.logs(in: logPath).allSatisfy({ $0 < log })
         {
             throw .lostFiles("\(path(ofLog: log)) was deleted")
+        }
+        // A sidecar that is left tells where a deleted log began.
+        let beginnings = logs + names.compactMap(FileNames.sidecar(named:))
+        for log in logs where log > snapshot.zxid.next {
+            guard let previous = try disk.lastZxid(before: log, in: logPath),
+                previous > snapshot.zxid,
+                beginnings.filter({ $0 <= previous }).max().map(logs.contains) != true
+            else { continue }
+            throw .lostFiles("a file with the transactions before \(path(ofLog: log)) was deleted")
         }
     }
 
@@ -44,8 +55,8 @@ extension DataDirectory {
     /// data, and the node's state must not replace them.
     private func checkHasNoOtherData(than history: UInt64) throws(StorageError) {
         for folder in folders.all where try !disk.isLocked(markers.lock(in: folder).path) {
-            guard try disk.exists(folder),
-                try disk.names(in: folder).contains(where: FileNames.isState),
+            // This node may itself have finished a snapshot in the emptied folder.
+            guard try disk.exists(folder), DirectorySurvey.isUsed(try disk.names(in: folder)),
                 try markers.identity(in: folder).bytes().flatMap(StorageIdentity.init)?.history
                     != history
             else { continue }
@@ -53,14 +64,15 @@ extension DataDirectory {
         }
     }
 
-    /// Sets aside whatever the folders have now, and fills new ones. Durable on return. This object
-    /// must write nothing afterwards.
+    /// Writes a state into new folders. Only then sets aside what the present ones have, and gives the
+    /// new ones their place. Durable on return. This object must write nothing afterwards. After an
+    /// error, another call with the same state goes on.
     ///
     /// - Parameters:
     ///   - state: What the next start finds.
     ///   - node: The number of this node.
     ///   - now: In milliseconds since 1970.
-    ///   - addMarkers: Writes what else the node knows.
+    ///   - addMarkers: Writes what else the node knows into the new folders.
     /// - Throws: `.disk`; `.refused` if a folder has data of another history now; `.lostFiles` if the
     ///   new files are deleted too.
     package func rewrite(
@@ -68,31 +80,50 @@ extension DataDirectory {
         addMarkers: (MarkerFiles) throws(StorageError) -> Void
     ) throws(StorageError) {
         let history = findings.historyID ?? historyID.load(ordering: .relaxed)
-        try checkHasNoOtherData(than: history)
-        let setAside = SetAsideFolder(in: configuration, now: now, on: disk)
-        try setAside.take(FileNames.version)
-        if let logs = configuration.logDirectory {
-            try setAside.take(FileNames.version, of: logs)
+        let new = NewFolders(beside: configuration, now: now, on: disk)
+        if try !new.areComplete() {
+            try checkHasNoOtherData(than: history)
+            try new.discard()
+            try checkHasSpace(for: state.tree)
+            let identity = StorageIdentity(
+                history: history, node: node, disk: .random(in: .min ... .max))
+            do throws(StorageError) {
+                try DataDirectory(new.configuration, on: disk).fill(
+                    with: state, identity, addMarkers)
+            } catch {
+                try new.discard()
+                throw error
+            }
         }
-        var configuration = configuration
-        configuration.reserveBytes = 0
-        let new = try DataDirectory(configuration, on: disk)
-        defer { new.close() }
-        // If this is interrupted, the node must not vote with a part of its data.
-        try new.markers.recordLoss(.unknown)
-        try new.markers.saveEpochEnds(state.ends)
-        try new.snapshots.write(state.tree)
-        var epochs = try new.epochs(lastZxid: state.tree.lastApplied)
+        try new.swap()
+    }
+
+    /// An attempt that must fail would take the last space from other programs.
+    private func checkHasSpace(for tree: DataTree) throws(StorageError) {
+        try disk.makeDirectory(folders.dataDirectory)
+        guard try disk.freeBytes(in: folders.dataDirectory) < tree.snapshotBytes else { return }
+        throw .disk(DiskError(reason: .noSpace, operation: .write, path: folders.dataDirectory))
+    }
+
+    private func fill(
+        with state: StateInMemory, _ identity: StorageIdentity,
+        _ addMarkers: (MarkerFiles) throws(StorageError) -> Void
+    ) throws(StorageError) {
+        defer { close() }
+        try markers.saveEpochEnds(state.ends)
+        var epochs = try epochs(lastZxid: state.tree.lastApplied)
         if epochs.accepted < state.epochs.accepted { try epochs.setAccepted(state.epochs.accepted) }
         if epochs.current < state.epochs.current { try epochs.setCurrent(state.epochs.current) }
-        try addMarkers(new.markers)
-        try new.markers.save(
-            StorageIdentity(history: history, node: node, disk: .random(in: .min ... .max)))
+        try addMarkers(markers)
+        try markers.save(identity)
         if let tail = state.tail {
-            try new.writeLog(tail, after: state.tree.lastApplied)
-            try new.markers.removeLossMarkers()
+            try writeLog(tail, after: state.tree.lastApplied)
+        } else {
+            try markers.recordLoss(.unknown)
         }
-        try new.checkFilesRemain()
+        // Last, because it makes the folders complete.
+        try snapshots.write(state.tree)
+        try checkFilesRemain()
     }
 
     private func writeLog(_ records: [Proposal], after zxid: Zxid) throws(StorageError) {

@@ -93,7 +93,7 @@ package struct DirectorySurvey: Sendable {
     /// A server always leaves logs, or a snapshot and both epochs. A snapshot alone may have been
     /// copied into the folder. Epochs alone do not count, because a running process writes them
     /// again after its folder was emptied.
-    private static func isUsed(_ names: [String]) -> Bool {
+    static func isUsed(_ names: [String]) -> Bool {
         names.contains(where: FileNames.belongsToLogs)
             || names.contains(where: FileNames.isSnapshot)
                 && names.contains(FileNames.acceptedEpoch) && names.contains(FileNames.currentEpoch)

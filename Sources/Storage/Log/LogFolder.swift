@@ -13,6 +13,17 @@ extension Disk {
             SidecarContent(bytes: $0, log: log)
         }
     }
+
+    /// The last transaction before a log file; nil without an intact header of its sidecar.
+    func lastZxid(before log: Zxid, in directory: String) throws(StorageError) -> Zxid? {
+        do throws(StorageError) {
+            let header = try open(directory + "/" + FileNames.sidecar(log), .read)
+                .read(Sidecar.slotSize, at: 0)
+            return SidecarContent(bytes: header, log: log).previous
+        } catch  where error.reason == .notFound {
+            return nil
+        }
+    }
 }
 
 /// The marker file `aviary.begun` contains the name of the newest log file. So a starting node

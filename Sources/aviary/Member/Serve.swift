@@ -5,6 +5,7 @@ import Logging
 import Node
 import SetUp
 import Settings
+import Storage
 
 /// Runs one node: a single node, or one member of an ensemble.
 struct Serve: AsyncParsableCommand {
@@ -50,6 +51,7 @@ struct Serve: AsyncParsableCommand {
     ) async {
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
         let draft = Preflight.draft(file: file, arguments: settings)
+        finishRewriting(of: draft.configuration)
         let declaration: DeclaredSettings?
         do { declaration = try DeclaredSettings(draft) } catch { fail(error) }
         let preflight = Preflight(draft, file: file)
@@ -84,5 +86,13 @@ struct Serve: AsyncParsableCommand {
             }
         }
         do { try await runner.run(lack: lack) } catch { fail(error) }
+    }
+
+    /// This comes before the checks, because a crash may have left the data between two folders.
+    private static func finishRewriting(of configuration: Configuration) {
+        let new = NewFolders(beside: configuration.folders, now: Node.wallClock, on: PosixDisk())
+        // `Preflight` explains a folder that cannot be read.
+        guard (try? new.exist()) == true else { return }
+        do { try new.recover() } catch { fail(error) }
     }
 }
