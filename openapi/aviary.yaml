@@ -1350,6 +1350,9 @@ paths:
         Values, types, modes and ACLs stay, and a queue keeps its counter. The new path must not exist;
         its missing parents are created. A copy leaves out ephemerals, and lists them in `skipped`. The
         move of a subtree with an ephemeral gets 409 `in-use`.
+
+        A copy has the source as it was at `sourceZxid`, with every write that was acknowledged before
+        the request. Writes between `sourceZxid` and `zxid` are not in it. A move loses no write.
       parameters:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
@@ -4494,6 +4497,11 @@ components:
             The write's own transaction, which is empty if nothing differs. In a dry run, the last
             transaction of the state that was compared.
           allOf: [{$ref: '#/components/schemas/Zxid'}]
+        sourceZxid:
+          description: >-
+            For a copy or a move, the state that was copied: read the source with `at` to see it. Missing
+            in the response to a repeated request.
+          allOf: [{$ref: '#/components/schemas/Zxid'}]
         plan:
           description: >-
             In the dry run of a document, a tag for `If-Match`. It stays valid while only other keys
@@ -5286,6 +5294,8 @@ components:
           still work; other writes get 507.
         - `disk-failed`: a write or sync has failed. The node has left the ensemble, and its process
           ends soon.
+        - `files-lost`: the node's files were deleted while it ran. It has left the ensemble until it
+          has written its state again, and must not be restarted.
         - `slow-disk`: a sync of the log takes longer than `fsync.warningthresholdms`, or did so in
           the last minute (`cluster.alarmTime`).
         - `clock-jump`: in the last minute (`cluster.alarmTime`), the wall clock was changed by more
@@ -5301,7 +5311,7 @@ components:
         - `backup-failed`: the last scheduled backup failed, or takes longer than `backup.interval`.
         - `history-lost`: a part of the history was lost less than ten minutes ago, and has not been
           fetched from another member yet.
-      enum: [digest-mismatch, disk-low, no-space, disk-failed, slow-disk, clock-jump, clock-skew, held, lost-data, stranger, digest-differs, backup-failed, history-lost]
+      enum: [digest-mismatch, disk-low, no-space, disk-failed, slow-disk, clock-jump, clock-skew, held, lost-data, stranger, digest-differs, backup-failed, history-lost, files-lost]
     Failure:
       description: |
         Why this node does not hear the member:

@@ -47,11 +47,13 @@ extension DataTree {
     /// ancestor is an ephemeral, it becomes persistent, because an ephemeral cannot have children.
     @export(interface)
     package mutating func createAncestors(of path: ZnodePath) {
-        let missing = sequence(first: path, next: \.parent).dropFirst().prefix { ancestor in
-            find(ancestor).map { store[$0.number].flags.contains(.ephemeral) } ?? true
+        guard let nearest = path.parent.flatMap(nearestZnode) else { return }
+        if store[nearest.number].flags.contains(.ephemeral) {
+            removeLeaf(nearest)
+        } else if path.parent.flatMap(find) != nil {
+            return
         }
-        for ancestor in missing.reversed() {
-            if let ephemeral = find(ancestor) { removeLeaf(ephemeral) }
+        for ancestor in missingAncestors(of: path) {
             upsert(ancestor, .persistent, data: [], acl: [])
         }
     }

@@ -57,8 +57,8 @@ extension DataTree {
     @export(interface)
     package func operations(toSet limits: HardLimits, for subject: ZnodePath) -> [Operation] {
         let folder = Quotas.folder(of: subject)
-        var operations = sequence(first: folder, next: \.parent).prefix { find($0) == nil }
-            .reversed().map { Operation.create(CreateOperation(path: $0)) }
+        let missing = missingAncestors(of: folder) + (find(folder) == nil ? [folder] : [])
+        var operations = missing.map { Operation.create(CreateOperation(path: $0)) }
         var values = quotaValues(Quotas.limitsName, of: subject) ?? QuotaValues()
         values.hard = limits
         let (limitsPath, statsPath) = Quotas.znodes(of: subject)

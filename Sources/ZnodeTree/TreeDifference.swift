@@ -351,9 +351,7 @@ extension DataTree {
     /// The ACL that a new znode at any depth below `folder` gets if its client states none: that of the
     /// nearest znode that exists.
     package func aclForChild(of folder: ZnodePath) -> [ACL] {
-        for ancestor in sequence(first: folder, next: \.parent) {
-            if let nearest = acl(of: ancestor) { return nearest.isEmpty ? ACL.open : nearest }
-        }
-        return ACL.open
+        let nearest = nearestZnode(to: folder).map(acl(of:)) ?? []
+        return nearest.isEmpty ? ACL.open : nearest
     }
 }

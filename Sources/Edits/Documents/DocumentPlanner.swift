@@ -343,7 +343,7 @@ struct DocumentPlanner {
     // MARK: New znodes
 
     private mutating func createTop() throws(Problem) -> ZnodeShape {
-        let missing = tree.missingAncestors(of: top)
+        let missing = try edit.basis.missingAncestors(of: top)
         guard missing.allSatisfy({ edit.basis.credentials.role(at: $0) >= .write }),
             let above = (missing.first ?? top).parent.flatMap(tree.find)
         else {
@@ -419,10 +419,5 @@ extension DataTree {
             return first == nil
         }
         return first
-    }
-
-    /// The ancestors that do not exist, top down.
-    func missingAncestors(of path: ZnodePath) -> [ZnodePath] {
-        sequence(first: path, next: \.parent).dropFirst().prefix { find($0) == nil }.reversed()
     }
 }

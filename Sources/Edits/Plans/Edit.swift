@@ -13,6 +13,8 @@ package struct Edit: PlannedChange {
     var kept: [ZnodePath] = []
     /// The ephemerals that an undo cannot bring back, or that a copy leaves out.
     package internal(set) var skipped: [ZnodePath] = []
+    /// The state that a copy or a move has read.
+    package internal(set) var sourceZxid: Zxid?
     /// See `SequenceCounters.pairs`.
     var counterPairs: [ZnodePath: [Operation]] = [:]
     /// The `ETag` of the preview.
@@ -26,6 +28,7 @@ package struct Edit: PlannedChange {
     /// The same for the folders of `add(KeyNotes)`, which can be above the subtree.
     private var noteGuards: [TransactionStep] = []
     private var size = RequestSize()
+    private var skippedBytes: Int = 0
 
     package var tree: DataTree { basis.tree }
 
@@ -35,6 +38,16 @@ package struct Edit: PlannedChange {
         operations.insert(operation, at: place ?? operations.count)
         size.add(operation)
         guard size.fits(extraBytes: basis.extraBytes) else { throw tooLarge }
+    }
+
+    /// Leaves an ephemeral out. The answer lists it, so its path counts like one of a document.
+    mutating func skip(_ ephemeral: ZnodePath) throws(Problem) {
+        skipped.append(ephemeral)
+        skippedBytes += ephemeral.bytes.count
+        guard skippedBytes > Document.maxBytes else { return }
+        throw Problem(
+            .tooLarge,
+            "The paths of the ephemerals have more than 16 MiB together. \(adviceIfTooLarge)")
     }
 
     /// Makes the write fail unless a znode still meets a condition.
@@ -68,15 +81,45 @@ package struct Edit: PlannedChange {
         return notes
     }
 
-    /// Ends the plan. One guard of the whole subtree at `top` replaces those of single znodes if
-    /// `guardsAll` is set, or if they do not fit into the transaction.
+    /// Ends the plan. With `guardsAll`, one guard of the whole subtree at `top` replaces those of single
+    /// znodes. If these do not fit into the transaction, it replaces those of the smallest subtree that
+    /// is enough, so that fewer writes of other clients collide with it.
     mutating func finish(within top: ZnodePath, guardsAll: Bool = false) throws(Problem) {
         if !guardsAll, basis.fits(write) { return }
+        let single = guards
+        guardSubtree(top, insteadOf: single.filter { $0.isAtOrBelow(top) })
+        guard basis.fits(write) else { throw tooLarge }
+        var subtree = top
+        for _ in 0..<Self.maxNarrowings where !guardsAll {
+            guard let part = Self.busiestPart(of: subtree, by: single) else { return }
+            let wider = guards
+            guardSubtree(part, insteadOf: single)
+            guard basis.fits(write) else { return guards = wider }
+            subtree = part
+        }
+    }
+
+    /// Each step measures the whole transaction again.
+    private static let maxNarrowings: Int = 8
+
+    /// A transaction can have only one guard of a subtree. The guards outside it stay.
+    private mutating func guardSubtree(_ top: ZnodePath, insteadOf single: [TransactionStep]) {
         var unchanged = Condition.none
         unchanged.unchangedSince = tree.lastApplied
-        guards = []
+        guards = single.filter { !$0.isAtOrBelow(top) }
         if tree.find(top) != nil { require(unchanged, of: top) }
-        guard basis.fits(write) else { throw tooLarge }
+    }
+
+    /// The deepest path that contains all guards below that child of `top` which has the most.
+    private static func busiestPart(of top: ZnodePath, by guards: [TransactionStep]) -> ZnodePath? {
+        let below = guards.compactMap(\.operation.path).filter { $0 != top && $0.isAtOrBelow(top) }
+        let groups = Dictionary(grouping: below) { path in
+            path.bytes.dropFirst(top.isRoot ? 1 : top.bytes.count + 1).prefix {
+                $0 != UInt8(ascii: "/")
+            }
+        }
+        let busiest = groups.values.max { ($0.count, $0[0]) < ($1.count, $1[0]) }
+        return busiest.flatMap(ZnodePath.commonAncestor(of:))
     }
 
     private var tooLarge: Problem { basis.tooLargeProblem(size, advice: adviceIfTooLarge) }
@@ -195,6 +238,12 @@ package struct Edit: PlannedChange {
         if acl.protects {
             json.member("protected", true)
         }
+    }
+}
+
+extension TransactionStep {
+    fileprivate func isAtOrBelow(_ top: ZnodePath) -> Bool {
+        operation.path?.isAtOrBelow(top) == true
     }
 }
 

@@ -33,6 +33,20 @@ package struct PlanningContext: Sendable {
 
     func fits(_ write: Write) -> Bool { DryRun.fits(write, in: tree, extraBytes: extraBytes) }
 
+    /// The ancestors that a transaction must create for a path, top down.
+    ///
+    /// - Throws: `transaction-too-large` as soon as they do not fit into one.
+    package func missingAncestors(of path: ZnodePath) throws(Problem) -> [ZnodePath] {
+        var size = RequestSize()
+        return try tree.missingAncestors(of: path).map { ancestor throws(Problem) in
+            size.add(.create(CreateOperation(path: ancestor)))
+            guard size.fits(extraBytes: extraBytes) else {
+                throw tooLargeProblem(size, advice: "Create some of the missing parents first.")
+            }
+            return ancestor
+        }
+    }
+
     func tooLargeProblem(_ size: RequestSize, path: ZnodePath? = nil, advice: String) -> Problem {
         .transactionTooLarge(
             operations: size.operations, bytes: size.bytes, extra: extraBytes, path: path,

@@ -37,13 +37,15 @@ package struct SubtreeCopy: Sendable {
         // The deletions come first, because a leader checks a quota after each operation.
         if isMove { try delete(top, with: &edit) }
         let folderACL = tree.aclForChild(of: destination)
-        for missing in tree.missingAncestors(of: destination) {
+        for missing in try basis.missingAncestors(of: destination) {
             try basis.credentials.require(.write, at: missing)
             try edit.add(.create(CreateOperation(path: missing, acl: folderACL)))
         }
         try copy(top, into: folderACL, with: &edit)
         try edit.add(entries(basis))
-        // A copy has the state from which it was planned. A move must not lose a later write.
+        // A copy has the state from which it was planned, so a busy source cannot make it fail. A move
+        // must not lose a later write.
+        edit.sourceZxid = tree.lastApplied
         try edit.finish(within: source, guardsAll: isMove)
         return edit
     }
@@ -65,10 +67,7 @@ package struct SubtreeCopy: Sendable {
                 path: destination)
         }
         // The runner would take these refusals of the leader for a collision with another client.
-        if let folder = sequence(first: destination, next: \.parent).lazy.compactMap(tree.find)
-            .first(where: { _ in true }),
-            tree.isEphemeral(folder)
-        {
+        if let folder = tree.nearestZnode(to: destination), tree.isEphemeral(folder) {
             throw Problem(.ephemeralParent, path: destination)
         }
         if tree.isEphemeral(top) { throw ephemeralProblem(source) }
@@ -95,8 +94,10 @@ package struct SubtreeCopy: Sendable {
     {
         let tree = edit.tree
         var counters = SequenceCounters()
-        var pending = [(znode: top, path: destination, parentACL: folderACL)]
-        while let (znode, path, parentACL) = pending.popLast() {
+        // Siblings share their folder's path, so that `edit.add` counts each path as soon as it is made.
+        var pending = [(znode: top, folder: ZnodePath?.none, parentACL: folderACL)]
+        while let (znode, folder, parentACL) = pending.popLast() {
+            let path = folder?.appending(tree.name(of: znode)) ?? destination
             var acl = tree.acl(of: znode)
             if folderACL.protects, !acl.protects {
                 guard let openACLs else { throw Problem(.openACL, Self.openACLDetail, path: path) }
@@ -109,17 +110,19 @@ package struct SubtreeCopy: Sendable {
                         mode: tree.mode(of: znode).ofCreation)))
             let children = tree.namedChildren(of: znode)
             let lasting = children.filter { !tree.isEphemeral($0.id) }
-            edit.skipped += children.filter { tree.isEphemeral($0.id) }.map { tree.path(of: $0.id) }
-            let below = lasting.map {
-                (znode: $0.id, path: path.appending($0.name), parentACL: acl)
+            for child in children where tree.isEphemeral(child.id) {
+                try edit.skip(tree.path(of: child.id))
             }
-            pending += below.reversed()
+            pending += lasting.reversed().map { (znode: $0.id, folder: path, parentACL: acl) }
             // Its counter makes a queue go on with new numbers, and an emptied folder stay a folder.
             let stat = tree.stat(of: znode)
             let isEmptied =
                 lasting.isEmpty && stat.isOfEmptiedFolder
                 && (children.isEmpty || tree.hasKeys(znode))
-            if isEmptied || below.contains(where: { $0.path.sequenceNumber != nil }),
+            let isQueue = lasting.contains {
+                ZnodePath.root.appending($0.name).sequenceNumber != nil
+            }
+            if isEmptied || isQueue,
                 [Permissions.create, .delete].allSatisfy({
                     AccessPolicy.allows($0, to: edit.basis.credentials.identities, by: acl)
                 })

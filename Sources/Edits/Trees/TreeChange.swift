@@ -116,7 +116,7 @@ package struct TreeChange: Sendable {
         if moment == nil, target.find(path) == nil {
             throw Problem(.noNode, Self.missingInSnapshot, path: path)
         }
-        try checkPlace(plan.difference, basis.credentials)
+        try checkPlace(plan.difference, basis)
         if !mayOpen, !basis.progress.hasBegun { try refuseOpenZnodes(in: plan.difference) }
         return plan
     }
@@ -157,10 +157,10 @@ package struct TreeChange: Sendable {
     ///
     /// - Throws: `no-node` if the top exists neither now nor in the target; `no-parent` and
     ///   `ephemeral-parent` if it cannot be created.
-    private func checkPlace(_ difference: TreeDifference, _ credentials: Credentials)
+    private func checkPlace(_ difference: TreeDifference, _ basis: PlanningContext)
         throws(Problem)
     {
-        let (path, now) = (difference.path, difference.currentTree)
+        let (path, now, credentials) = (difference.path, difference.currentTree, basis.credentials)
         guard now.find(path) == nil else { return }
         let missing = now.missingAncestors(of: path)
         if let highest = missing.first, !createsParents {
@@ -174,5 +174,6 @@ package struct TreeChange: Sendable {
             if case .ephemeral = now.mode(of: above) { throw Problem(.ephemeralParent, path: path) }
         }
         guard difference.targetTree.find(path) != nil else { throw Problem(.noNode, path: path) }
+        _ = try basis.missingAncestors(of: path)
     }
 }

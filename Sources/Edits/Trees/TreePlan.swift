@@ -229,13 +229,10 @@ package struct TreePlan: PlannedChange {
     private func makeWrite(
         _ steps: [Step], covering range: Range<Int>, as transaction: [TransactionStep]
     ) -> PlannedWrite {
-        let missing =
-            range.lowerBound == 0
-            ? difference.currentTree.missingAncestors(of: difference.path) : []
-        let parents = missing.map {
-            TransactionStep(
-                .create(CreateOperation(path: $0, acl: difference.currentTree.aclForChild(of: $0))))
-        }
+        let (tree, top) = (difference.currentTree, difference.path)
+        let missing = range.lowerBound == 0 ? Array(tree.missingAncestors(of: top)) : []
+        let acl = tree.aclForChild(of: top)
+        let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0, acl: acl))) }
         var planned = PlannedWrite(
             write: .transaction(
                 parents + transaction.adding(counterPairs, isLast: range.upperBound == stepCount)),

@@ -47,13 +47,14 @@ struct EditRunner: Sendable {
             retryPolicy: .untilDeadline,
             planner: planner
         ) { edit, _ throws(Problem) in
-            try call.reserveAnswer(
-                bytes: edit.operations.reduce(0) { $0 + 64 + ($1.path?.bytes.count ?? 0) })
+            let paths = edit.operations.compactMap(\.path) + edit.skipped
+            try call.reserveAnswer(bytes: paths.reduce(0) { $0 + 64 + $1.bytes.count })
         }
         var receipt = WriteReceipt(
             .transaction, zxid: done.last.zxid, usedVersionCheck: done.last.usedVersionCheck,
             changes: done.last.changes)
         receipt.skipped = done.plan.skipped
+        receipt.sourceZxid = done.plan.sourceZxid
         return receipt.response(to: call)
     }
 }

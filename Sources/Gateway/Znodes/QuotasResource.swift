@@ -55,11 +55,12 @@ struct QuotasResource: Sendable {
         }
         let limits = HardLimits(znodes: try limit("maxZnodes"), bytes: try limit("maxBytes"))
         guard limits != HardLimits() else { throw Problem(.badRequest, form) }
-        return changeQuota(call) { tree throws(Problem) in
-            if let other = tree.quotaOverlapping(path) {
+        return changeQuota(call) { basis throws(Problem) in
+            if let other = basis.tree.quotaOverlapping(path) {
                 throw Problem(.quotaOverlap, "\(other) has a quota already.", path: path)
             }
-            return tree.operations(toSet: limits, for: path)
+            _ = try basis.missingAncestors(of: SystemPath.quota.appending(path.bytes.dropFirst()))
+            return basis.tree.operations(toSet: limits, for: path)
         } answer: { zxid throws(Problem) in
             try self.quotaResponse(call, written: zxid)
         }
@@ -67,7 +68,8 @@ struct QuotasResource: Sendable {
 
     /// `DELETE /v1/quotas/{path}`.
     func deleteQuota(_ call: Call) throws(Problem) -> Reply {
-        changeQuota(call) { tree throws(Problem) in
+        changeQuota(call) { basis throws(Problem) in
+            let tree = basis.tree
             guard tree.quota(of: call.path) != nil else { throw Problem(.noQuota, path: call.path) }
             return tree.operations(toRemoveQuotaOf: call.path)
         } answer: {
@@ -83,14 +85,14 @@ struct QuotasResource: Sendable {
     ///   - answer: Makes the answer. It gets the zxid of the transaction.
     /// - Returns: The first step.
     private func changeQuota(
-        _ call: Call, plan: @escaping @Sendable (DataTree) throws(Problem) -> [Operation],
+        _ call: Call, plan: @escaping @Sendable (PlanningContext) throws(Problem) -> [Operation],
         answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
     ) -> Reply {
         .task { () throws(Problem) in
             let done = try await runner.run(
                 call, as: call.administrator, on: .reading, retryPolicy: .untilDeadline
             ) {
-                basis throws(Problem) in PlannedWrite(try plan(basis.tree))
+                basis throws(Problem) in PlannedWrite(try plan(basis))
             }
             return try answer(done.last.zxid)
         }

@@ -27,6 +27,8 @@ struct WriteReceipt: Sendable {
     /// The ephemerals that an undo has left out. The history lacks them, so the answer to a copy of
     /// the request does too.
     var skipped: [ZnodePath] = []
+    /// The state that a copy has read. The history lacks it too.
+    var sourceZxid: Zxid?
     /// Whether results have no status and stat. For transactions that the node has planned.
     private var isBrief = false
 
@@ -83,6 +85,7 @@ struct WriteReceipt: Sendable {
         if let written { json.member("stat", written.state) }
         guard kind == .transaction else { return }
         if isBrief {
+            json.member("sourceZxid", ifPresent: sourceZxid)
             if !skipped.isEmpty { json.member("skipped", skipped) }
             return json.objects("results", elements: changes) { json, change in
                 let names: [Change.Kind: String] = [

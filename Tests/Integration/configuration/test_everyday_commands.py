@@ -1,9 +1,13 @@
 """`edit`, `cp`, `mv`, `diff` of two subtrees, `find --value`, and the filters of `history`."""
 
+import contextlib
+import itertools
 import json
 import re
 import shlex
 import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -12,6 +16,7 @@ from harness.client import document, znode
 from harness.managed import refused, succeeded
 from harness.single import running as running
 from harness.terminal import converse
+from harness.waiting import eventually
 
 CONFIG = {
     "color": "blue",
@@ -199,6 +204,49 @@ class TestCopyAndMove:
             assert cause in refused(running.command(*words)), words
         assert read(running, top) == before
         assert "not copied" in running.command("cp", "-r", f"{top}/config", f"{top}/other").stderr
+
+
+@contextlib.contextmanager
+def writing(node, path):
+    """Counts up in a znode, as fast as the node allows."""
+    is_done = threading.Event()
+
+    def count():
+        with node.client() as http:
+            for number in itertools.takewhile(lambda _: not is_done.is_set(), itertools.count()):
+                http.put(znode(path), str(number)).expect(200, 201)
+
+    with ThreadPoolExecutor() as pool:
+        writer = pool.submit(count)
+        try:
+            eventually(lambda: node.http.get(znode(path)).expect(200), "it writes")
+            yield
+        finally:
+            is_done.set()
+        writer.result()
+
+
+def test_a_copy_names_the_state_of_its_busy_source(running, top):
+    running.http.put(document(f"{top}/busy"), {f"k{n}": n for n in range(500)}).expect(200)
+    with writing(running, f"{top}/busy/k0"):
+        for number in range(10):
+            copy = f"{top}/copy{number}"
+            done = running.http.post("/v1/copies", {"from": f"{top}/busy", "to": copy}).expect(200)
+            source = document(f"{top}/busy", at=done.json["sourceZxid"])
+            assert running.http.get(source).json == read(running, copy)
+
+
+@pytest.mark.parametrize(("old", "new"), [("/old", "/new"), ("{top}/a/old", "{top}/b/c/new")])
+def test_a_large_move_is_undone_beside_a_writer(running, top, old, new):
+    old, new = old.format(top=top), new.format(top=top)
+    creations = [{"op": "create", "path": f"{old}/child-{n:05}"} for n in range(10_000)]
+    operations = [{"op": "create", "path": old, "parents": True}, *creations]
+    running.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    moved = json.loads(succeeded(running.command("mv", old, new, "--json")))["zxid"]
+    with writing(running, f"{top}/elsewhere"):
+        running.http.post("/v1/undo", {"zxid": moved}).expect(200)
+    assert running.http.get(znode(old)).json["stat"]["numChildren"] == 10_000
+    running.http.get(znode(new)).expect(404)
 
 
 def test_a_copy_needs_the_rights_at_both_places(recommended):
