@@ -69,35 +69,45 @@ struct HeartbeatClock: Sendable {
     }
 }
 
-/// The longest recent gap between two messages from a leader. After long gaps, a learner waits
-/// longer before it gives up its leader. So a slow network or a busy machine does not cause one
-/// election after another.
+/// The longest recent gap between two messages from each leader. After long gaps, a learner waits
+/// longer before it gives up that leader. So a slow network or a busy machine does not cause one
+/// election after another. The next leader may be faulty too, and gets no extra time from them.
 struct HeartbeatGaps: Sendable {
-    private var longestGap: Milliseconds = 0
-    private var seenAt: Milliseconds = 0
+    private struct Gap {
+        var length: Milliseconds = 0
+        var seenAt: Milliseconds = 0
+
+        /// After each such time, a gap counts half as much.
+        private static let halfLife: Milliseconds = 10_000
+
+        func decayed(_ now: Milliseconds) -> Milliseconds {
+            length >> max(0, (now - seenAt) / Self.halfLife)
+        }
+    }
+
+    private var leader: PeerID?
+    private var longest: Gap = Gap()
+    private var ofEarlierLeaders: [PeerID: Gap] = [:]
     private var notedAt: Milliseconds = 0
 
-    /// After each such time, a gap counts half as much.
-    private static let halfLife: Milliseconds = 10_000
-
     mutating func note(gap: Milliseconds, _ now: Milliseconds) {
-        if gap > self.decayedGap(now) { (longestGap, seenAt) = (gap, now) }
+        if gap > longest.decayed(now) { longest = Gap(length: gap, seenAt: now) }
         notedAt = now
     }
 
-    /// Called when this server has a leader again. The time without one does not make a gap older.
-    /// On a slow network, it would otherwise be forgotten before the next attempt.
-    mutating func resume(_ now: Milliseconds) {
-        seenAt += now - notedAt
-        notedAt = now
+    /// Called when there is a leader again, which may be this server. The time without one does not make
+    /// a gap older. On a slow network, it would otherwise be forgotten before the next attempt.
+    mutating func resume(with next: PeerID, _ now: Milliseconds) {
+        if let leader { ofEarlierLeaders[leader] = longest }
+        ofEarlierLeaders = ofEarlierLeaders.filter { $1.decayed(notedAt) > 0 }.mapValues {
+            Gap(length: $0.length, seenAt: $0.seenAt + now - notedAt)
+        }
+        longest = ofEarlierLeaders.removeValue(forKey: next) ?? Gap()
+        (leader, notedAt) = (next, now)
     }
 
-    /// For how long a leader may be silent.
+    /// For how long the present leader may be silent.
     func timeout(atLeast limit: Milliseconds, _ now: Milliseconds) -> Milliseconds {
-        max(limit, 2 * decayedGap(now))
-    }
-
-    private func decayedGap(_ now: Milliseconds) -> Milliseconds {
-        longestGap >> max(0, (now - seenAt) / Self.halfLife)
+        max(limit, 2 * longest.decayed(now))
     }
 }

@@ -16,6 +16,7 @@ extension Peer {
             withLeader { leader, _ in leader.extendDeadlines(by: duration) }
         case .pause:
             state.pausesUntil = max(state.pausesUntil, now + state.timing.leadershipPause)
+            state.hasFollowedSincePause = false
         case .resign(let reason):
             withLeader { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         case .distrust(let reason):

@@ -14,6 +14,7 @@ extension Peer {
         _ request: ForwardedRequest, identities: [Identity]?
     ) -> Bool {
         guard isSynchronizedLearner else { return false }
+        state.stall.hasForwarded = true
         state.perform(
             .sendToLeader(
                 QuorumPacket(

@@ -144,20 +144,19 @@ package struct Peer: Sendable {
         }
         withElection { election, state in election.tick(state.now) }
         forgetSilentCandidates()
-        var isCalm = false
+        var calmLeader: PeerID?
         var hasQuestion = false
         withLearner { learner, state throws(RoleEnded) in
             try learner.tick(&state)
-            isCalm = learner.isCalm
+            if learner.isCalm, state.stall.length == 0 { calmLeader = learner.leader }
             hasQuestion =
                 learner.doubtsLeader(state) && learner.watch?.takeDueDoubt(state.now) == true
         }
         withLeader { leader, state throws(RoleEnded) in
             try leader.tick(&state)
-            isCalm = leader.isEstablished && !leader.isTransferring
+            if leader.isEstablished, !leader.isTransferring { calmLeader = state.id }
         }
-        state.stallTimeout.resetIfStable(
-            isCalm: isCalm, period: state.timing.syncPeriod, now: state.now)
+        state.stallTimeout.noteCalm(of: calmLeader, state.timing, now: state.now)
         if hasQuestion { broadcastDoubt() }
         notifyAbsentMembers()
     }
@@ -333,6 +332,7 @@ package struct Peer: Sendable {
             (state.hasBeenInLine, state.hasZooKeeperLog) = (true, !status.isLedByAviary)
         }
         guard status != reported else { return }
+        if status.isSynchronized { state.stallTimeout.noteEstablishedLeader() }
         reported = status
         state.perform(.changed(status))
     }

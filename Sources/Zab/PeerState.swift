@@ -91,6 +91,8 @@ package struct PeerState: Sendable {
     /// has failed as a leader, see `leadershipEnded`. It also asks if its disk or memory is nearly
     /// full, or if its disk is much too slow.
     var pausesUntil: Milliseconds = .min
+    /// Whether this server has followed another leader since the cause of its pause.
+    var hasFollowedSincePause: Bool = false
     /// See `Input.unfitVoters`.
     package internal(set) var unfitVoters: Set<PeerID> = []
     /// See `Input.diskMarks`.
@@ -107,6 +109,7 @@ package struct PeerState: Sendable {
     var refusedAt: Milliseconds?
     var reachability = Reachability()
     var heartbeatGaps = HeartbeatGaps()
+    var stall: StallMeter = StallMeter()
     var stallTimeout: StallTimeout = StallTimeout()
     /// After this server has given up a silent leader: until this time, other servers may still
     /// follow that leader, because they get no heartbeats. Their clients do not know yet that they
@@ -208,13 +211,18 @@ package struct PeerState: Sendable {
         // a minority has had its attempt. Otherwise two faulty voters would take turns forever.
         let pause = timing.initPeriod * Int64(ensemble.voters.count)
         let isRepeated = lastLeadershipEnd.map { now - $0 < pause } ?? false
-        if !isExcusedOnce || isRepeated { pausesUntil = now + pause }
+        if !isExcusedOnce || isRepeated {
+            (pausesUntil, hasFollowedSincePause) = (now + pause, false)
+        }
         lastLeadershipEnd = now
     }
 
     /// Another server leads, so the long pause has done its job. If it went on, healthy voters that
     /// once failed would rank no higher than the next leader that fails.
-    mutating func shortenPause() { pausesUntil = min(pausesUntil, now + timing.leadershipPause) }
+    mutating func shortenPause() {
+        pausesUntil = min(pausesUntil, now + timing.leadershipPause)
+        hasFollowedSincePause = true
+    }
 
     /// Call this before a leader gives up because of its own fault. The next `leadershipEnded` then
     /// counts as a repeated failure, so the others prefer another candidate.
@@ -232,10 +240,20 @@ package struct PeerState: Sendable {
             && now >= leaderlessSince + timing.electionTimeout
             && !ensemble.quorum.isQuorum(
                 reachability.supporters(since: now - timing.notificationValidity).union([id]))
-        let prefersOthers = pausesUntil > now || hasWeightZero
+        let prefersOthers = pausesUntil > now && !isOnlyOtherCandidate || hasWeightZero
         let canLead = integrity == .trusted && (!prefersOthers || isNeeded) && !lacksQuorum
         return Notification.CandidateStatus(
             epoch: end.epoch, zxid: end.zxid, canLead: canLead, reachable: reachable)
+    }
+
+    /// Whether this server's failure as a leader is over, and no willing candidate could replace it. If
+    /// it still asked for others, the leader that has just failed would win with its longer log.
+    private var isOnlyOtherCandidate: Bool {
+        guard hasFollowedSincePause, undecidedSince != nil else { return false }
+        let own = Vote(leader: id, zxid: end.zxid, peerEpoch: end.epoch)
+        return !reachability.willingCandidates(since: now - timing.notificationValidity).contains {
+            $0.beats(own, in: ensemble.quorum)
+        }
     }
 
     /// Whether this server has the weight 0 in the committed members or in a pending change. Some

@@ -4,12 +4,14 @@ import Jute
 ///
 /// The limit is four times `silenceLimit`. It grows only if this server's own disk is slow too, or
 /// if new elections have not helped. It outlives roles, so that a slow ensemble gets a leader in
-/// the end.
+/// the end. But once a leader works, the failures of others give it no extra time.
 ///
 /// - Source: docs/internals/zab.md, "Doubts".
 struct StallTimeout: Sendable {
-    /// How many roles this server has given up at the limit, since the last calm period.
-    private var failedAttempts: Int = 0
+    /// How many roles this server has given up at the limit, since a leader was last established.
+    private var attemptsInARow: Int = 0
+    /// How often this server has given up each leader at the limit, since that one or another was calm.
+    private var attemptsByLeader: [PeerID: Int] = [:]
     /// How long this server needed to save its last epoch.
     private var saveDuration: Milliseconds = 0
     /// Since when a leader works without delays; nil if none does.
@@ -18,28 +20,41 @@ struct StallTimeout: Sendable {
     /// `initLimit` and `syncLimit` apply long before this. It only prevents an overflow.
     private static let maxDoublings: Int = 10
 
-    /// `awaitsSaves` tells whether the other server may have to save an epoch first.
-    func limit(silenceLimit: Milliseconds, voters: Int, awaitsSaves: Bool) -> Milliseconds {
+    /// `awaitsSaves` tells whether `leader` may have to save an epoch first.
+    func limit(for leader: PeerID, silenceLimit: Milliseconds, voters: Int, awaitsSaves: Bool)
+        -> Milliseconds
+    {
         // Each voter of a minority can cause one failed attempt, although the others are fast.
-        let doublings = min(max(0, failedAttempts - voters / 2), Self.maxDoublings)
+        let doublings = max(0, attemptsInARow - voters / 2, (attemptsByLeader[leader] ?? 0) - 1)
         // A new leader saves two epochs, and the second one can need more syncs.
-        return max((4 * silenceLimit) << doublings, awaitsSaves ? 4 * saveDuration : 0)
+        return max(
+            (4 * silenceLimit) << min(doublings, Self.maxDoublings),
+            awaitsSaves ? 4 * saveDuration : 0)
     }
 
-    mutating func noteFailedAttempt() {
-        failedAttempts += 1
+    mutating func noteFailedAttempt(of leader: PeerID) {
+        attemptsInARow += 1
+        attemptsByLeader[leader, default: 0] += 1
         calmSince = nil
     }
+
+    mutating func noteEstablishedLeader() { attemptsInARow = 0 }
 
     mutating func noteSave(lasting duration: Milliseconds) {
         saveDuration = duration
         calmSince = nil
     }
 
-    /// Returns to the shortest limit when `isCalm` has been true for `period`.
-    mutating func resetIfStable(isCalm: Bool, period: Milliseconds, now: Milliseconds) {
-        calmSince = isCalm ? calmSince ?? now : nil
-        if let calmSince, now - calmSince >= period { self = StallTimeout() }
+    /// Called regularly with the leader that works without delays now; nil if none does. That soon shows
+    /// that elections help. Its own failures count until it has been calm for a `syncLimit`.
+    mutating func noteCalm(of leader: PeerID?, _ timing: Timing, now: Milliseconds) {
+        calmSince = leader == nil ? nil : calmSince ?? now
+        guard let calmSince else { return }
+        if now - calmSince >= timing.syncPeriod {
+            self = StallTimeout()
+        } else if now - calmSince >= timing.finalizeWait, !attemptsByLeader.isEmpty {
+            attemptsByLeader = attemptsByLeader.filter { $0.key == leader }
+        }
     }
 }
 
@@ -48,17 +63,18 @@ extension PeerState {
     /// Otherwise it would insist on a candidate that other voters have already tried and left.
     func silenceDeadline(ofCandidate candidate: PeerID) -> Milliseconds {
         guard let heardAt = reachability.timeOfStatus(of: candidate),
-            let limit = waitLimit(in: .election)
+            let limit = waitLimit(for: candidate, in: .election)
         else { return .max }
         // A healthy candidate is silent between two repeated votes.
         return heardAt + max(limit, timing.maxNotificationInterval + timing.finalizeWait)
     }
 
     /// The present limit of `stallTimeout`; nil without a `silenceLimit`.
-    func waitLimit(in phase: Status.Phase) -> Milliseconds? {
+    func waitLimit(for leader: PeerID, in phase: Status.Phase) -> Milliseconds? {
         timing.silenceLimit.map {
             stallTimeout.limit(
-                silenceLimit: $0, voters: ensemble.voters.count, awaitsSaves: phase != .broadcast)
+                for: leader, silenceLimit: $0, voters: ensemble.voters.count,
+                awaitsSaves: phase != .broadcast)
         }
     }
 }

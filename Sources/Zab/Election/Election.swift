@@ -42,6 +42,9 @@ struct Election: Sendable {
     /// Until this time, the word of `shunned` is not enough to follow it again.
     private let shunsUntil: Milliseconds
 
+    /// Until this time, the first votes of the others may be on their way.
+    private let firstVotesUntil: Milliseconds
+
     private(set) var logicalClock: Int64
     private(set) var proposal: Vote
     /// Votes of this round, including this server's own.
@@ -94,6 +97,7 @@ struct Election: Sendable {
     init(_ state: PeerState, initialVote: Vote, logicalClock: Int64, shunning shunned: PeerID?) {
         self.shunned = shunned
         shunsUntil = state.now + state.timing.electionTimeout
+        firstVotesUntil = state.now + state.timing.finalizeWait / 2
         id = state.id
         quorum = state.ensemble.quorum
         timing = state.timing
@@ -245,6 +249,8 @@ struct Election: Sendable {
             if proposal != vote { propose(vote) }
         } else {
             for vote in votes where isBetter(vote) {
+                // A vote that is taken back a moment later would make others leave their winner.
+                if now < firstVotesUntil, isLastResort(vote.leader) { continue }
                 if proposal.beats(vote, in: quorum) { passedOver[proposal.leader] = logicalClock }
                 propose(vote)
             }
@@ -378,9 +384,9 @@ struct Election: Sendable {
 
     /// Whether the candidate asks for others, and these may be able to do without it. Their votes
     /// and statuses may still be on their way.
-    private var isProposalLastResort: Bool {
-        guard candidateStatuses[proposal.leader]?.canLead == false else { return false }
-        let others = quorum.voters.subtracting(absent).subtracting([proposal.leader])
+    private func isLastResort(_ candidate: PeerID) -> Bool {
+        guard candidateStatuses[candidate]?.canLead == false else { return false }
+        let others = quorum.voters.subtracting(absent).subtracting([candidate])
         return quorum.isQuorum(others)
             && others.contains { candidateStatuses[$0]?.canLead ?? (votesOfZooKeeper[$0] == nil) }
     }
@@ -432,7 +438,7 @@ struct Election: Sendable {
         }
         // If all connected voters agree, no better vote can come. But if the candidate itself is
         // disconnected, wait anyway.
-        if isProposalLastResort {
+        if isLastResort(proposal.leader) {
             finalizeAt = finalizeAt ?? now + timing.electionTimeout
         } else if !absent.contains(proposal.leader),
             supporters.isSuperset(of: quorum.voters.subtracting(absent))

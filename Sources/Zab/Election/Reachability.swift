@@ -30,6 +30,16 @@ struct Reachability: Sendable {
         voters.filter { $0.value.heardAt >= time }.mapValues(\.last.candidateStatus)
     }
 
+    /// The voters that look for a leader, and have said since this time that they can lead.
+    func willingCandidates(since time: Milliseconds) -> [Vote] {
+        voters.compactMap { id, heard in
+            guard heard.heardAt >= time, heard.last.state == .looking,
+                let status = heard.last.candidateStatus, status.canLead
+            else { return nil }
+            return Vote(leader: id, zxid: status.zxid, peerEpoch: status.epoch)
+        }
+    }
+
     /// When a voter has sent its candidate status; nil if its last notification had none.
     func timeOfStatus(of voter: PeerID) -> Milliseconds? {
         voters[voter].flatMap { $0.last.candidateStatus == nil ? nil : $0.heardAt }

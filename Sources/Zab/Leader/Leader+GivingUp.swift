@@ -31,7 +31,9 @@ extension Leader {
     /// Ends the role if only a new election can give this server a quorum. Voters that are still on
     /// their way get some time first.
     mutating func checkNeedOfElection(_ state: inout PeerState) throws(RoleEnded) {
-        guard !isEstablished, let limit = state.waitLimit(in: statusPhase) else { return }
+        guard !isEstablished, let limit = state.waitLimit(for: state.id, in: statusPhase) else {
+            return
+        }
         guard missingVotersAreInLaterElection(state) || needsAlreadyPromisedVoter(state) else {
             return needsElectionSince = nil
         }
@@ -39,7 +41,7 @@ extension Leader {
         needsElectionSince = since
         if state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting(inLaterElection)) {
             guard state.now - since >= limit / 4 else { return }
-            state.stallTimeout.noteFailedAttempt()
+            state.stallTimeout.noteFailedAttempt(of: state.id)
         }
         var ending = RoleEnded("the voters that this server needs wait for a new election")
         ending.isPartOfElection = true

@@ -16,14 +16,15 @@ extension Leader {
     /// not wait for this leader's decision.
     private static let timeoutFactorWithQuorum: Int64 = 4
 
-    /// Whether a new learner is getting what it lacks. This can fill the queue of a slow network,
+    /// Whether a new learner is getting much that it lacks. This can fill the queue of a slow network,
     /// which delays all packets.
-    var isTransferring: Bool { followers.values.contains { $0.stage.isTransfer } }
+    var isTransferring: Bool { followers.values.contains(where: \.isInLongTransfer) }
 
     mutating func sendDueHeartbeats(_ state: inout PeerState) throws(RoleEnded) {
         guard let limit = state.timing.silenceLimit,
             heartbeatClock?.takeDueHeartbeat(state.now) == true, let heartbeatClock
         else { return }
+        state.heartbeatGaps.note(gap: 0, state.now)
         var silent: Set<LearnerConnection> = []
         let isTransferring = isTransferring
         for connection in connections {
@@ -80,9 +81,14 @@ extension Leader {
     }
 }
 
-extension Leader.Follower.Stage {
-    /// Whether the learner is getting the transactions or the state that it lacks.
-    fileprivate var isTransfer: Bool {
-        if case .loading = self { true } else { self == .synchronizing }
+extension Leader.Follower {
+    /// Less delays no heartbeat for long. A leader that loses packets would otherwise ask for time
+    /// whenever a follower returns.
+    static let longTransferBytes: Int = 32 << 10
+
+    /// Whether the learner is getting the state, or many transactions.
+    fileprivate var isInLongTransfer: Bool {
+        guard transferredBytes >= Self.longTransferBytes else { return false }
+        return if case .loading = stage { true } else { stage == .synchronizing }
     }
 }

@@ -17,6 +17,7 @@ extension Leader {
                 state.perform(.send(QuorumPacket(.trunc, zxid: zxid), connection))
                 sendBatch(after: zxid, connection: connection, epoch: epoch, state: &state)
             case .snap:
+                followers[connection]?.transferredBytes = Follower.longTransferBytes
                 followers[connection]?.stage = .loading(sent: state.log.lastCommitted)
                 extendTransferDeadline(connection, &state)
                 state.perform(
@@ -92,6 +93,7 @@ extension Leader {
             sendProposal(entry, checksum: entry.checksum, connection: connection, state: &state)
             state.perform(.send(QuorumPacket(.commit, zxid: entry.zxid), connection))
             followers[connection]?.stage = .loading(sent: entry.zxid)
+            followers[connection]?.transferredBytes += entry.payload.count
         }
     }
 

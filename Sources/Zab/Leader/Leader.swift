@@ -66,6 +66,8 @@ struct Leader: Sendable {
         /// The last transaction that was sent before NEWLEADER. The ACK of NEWLEADER also
         /// acknowledges all transactions up to this one.
         var synchronizedThrough = Zxid.zero
+        /// What the learner's synchronization has put on the network so far, at least.
+        var transferredBytes: Int = 0
         /// The follower has everything up to this zxid on disk.
         var acknowledged = Zxid.zero
         /// The value of `acknowledged` at the time `progressedAt`; nil before the first check. If
@@ -159,6 +161,7 @@ struct Leader: Sendable {
         nextQuorumCheck = state.now + state.timing.tickTime
         pendingSince = state.now
         promised = [state.id]
+        state.stall.end()
         state.perform(.listen)
     }
 
@@ -346,6 +349,7 @@ struct Leader: Sendable {
         assert(phase == .synchronization(epoch), "broadcast follows the synchronization")
         phase = .broadcast(epoch)
         heartbeatClock = state.timing.silenceLimit.map { HeartbeatClock(limit: $0, now: state.now) }
+        state.heartbeatGaps.resume(with: state.id, state.now)
         while state.log.hasUncommitted {
             state.deliverNext()
         }

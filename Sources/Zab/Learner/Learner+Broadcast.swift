@@ -74,6 +74,7 @@ extension Learner {
             throw RoleEnded("COMMIT \(zxid) after \(commitReceived)")
         }
         commitReceived = zxid
+        state.stall.end()
         deliverCommitted(&state)
     }
 

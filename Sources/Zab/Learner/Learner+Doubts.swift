@@ -16,7 +16,9 @@ extension Learner {
     }
 
     func doubtsLeader(_ state: PeerState) -> Bool {
-        guard let watch, let limit = state.waitLimit(in: statusPhase) else { return false }
+        guard let watch, let limit = state.waitLimit(for: leader, in: statusPhase) else {
+            return false
+        }
         // If a voter has begun a later election, a quarter of the limit is enough in discovery:
         // that voter has already waited for this leader, and this server has received no state that
         // it could lose. Only the silence since the last step counts, because across regions, the
@@ -24,17 +26,41 @@ extension Learner {
         if knowsOfLaterElection, statusPhase == .discovery, watch.silence >= limit / 4 {
             return true
         }
-        return watch.waited >= max(limit, watch.expectedSilence)
+        return watch.waited >= max(limit, watch.expectedSilence) || isStalled(for: limit, state)
+    }
+
+    /// An idle server has no reason to begin an election. But it cannot know what the clients of others
+    /// wait for, so it joins a voter that has doubts or has left.
+    private func isStalled(for limit: Milliseconds, _ state: PeerState) -> Bool {
+        guard state.stall.length >= limit / 2 else { return false }
+        if watch?.dissenters(state.now).isEmpty == false { return true }
+        return state.stall.length >= limit
+            && (state.stall.hasForwarded || state.log.hasUncommitted || statusPhase != .broadcast)
+    }
+
+    /// A stall begins only with missing heartbeats, because a transfer may rightly come in bursts.
+    private func measureStall(_ state: inout PeerState) {
+        guard let watch, let silenceLimit = state.timing.silenceLimit else { return }
+        guard monitor?.limit == monitor?.usualLimit, synchronizedBy != .snap || monitor != nil
+        else { return state.stall.end() }
+        let missed = 2 * Heartbeat.interval(for: monitor?.usualLimit ?? silenceLimit)
+        let isLate = watch.silence >= missed || monitor?.unheardSince != nil
+        let counts = isLate && (monitor != nil || state.stall.length > 0)
+        state.stall.measure(
+            delay: counts ? max(missed, watch.silence) : nil, silenceLimit: silenceLimit,
+            now: state.now)
     }
 
     mutating func checkLeaderWait(_ state: inout PeerState) throws(RoleEnded) {
         if awaitsLeader { watch?.updateWaitTime(state.now) } else { watch?.restart(state.now) }
+        measureStall(&state)
         guard doubtsLeader(state), let watch else { return }
         var dissenters = watch.dissenters(state.now)
         if state.candidateStatus != nil { dissenters.insert(state.id) }
         guard state.ensemble.quorum.isQuorum(dissenters) else { return }
-        state.stallTimeout.noteFailedAttempt()
-        var ending = silentLeaderError("has not answered for \(watch.waited) ms", &state)
+        state.stallTimeout.noteFailedAttempt(of: leader)
+        var ending = silentLeaderError(
+            "has not answered for \(max(watch.waited, state.stall.length)) ms", &state)
         ending.isLeftByQuorum = true
         throw ending
     }

@@ -44,7 +44,7 @@ extension Learner {
         // The heartbeats of a busy new leader can overtake UPTODATE.
         guard statusPhase == .broadcast else { return }
         guard let monitor else {
-            state.heartbeatGaps.resume(state.now)
+            state.heartbeatGaps.resume(with: leader, state.now)
             monitor = Monitor(
                 heartbeatClock: HeartbeatClock(limit: heartbeat.limit, now: state.now),
                 limit: limit,
@@ -99,8 +99,8 @@ extension Learner {
         guard let monitor else { return }
         let timeout = state.heartbeatGaps.timeout(atLeast: monitor.limit, state.now)
         guard silence >= timeout else { return }
-        // Perhaps the leader is only slow, and the next one will be slow too. So the next one gets
-        // one and a half times as long: twice this gap.
+        // Perhaps the leader is only slow, and no other one is faster. So if it leads again, it gets one
+        // and a half times as long: twice this gap.
         state.heartbeatGaps.note(gap: timeout * 3 / 4, state.now)
         throw silentLeaderError("\(complaint) for \(silence) ms", &state)
     }

@@ -84,6 +84,7 @@ struct Learner: Sendable {
         if !state.reachability.isZooKeeper(leader) {
             watch = LeaderWaitMonitor(state.timing, now: state.now)
         }
+        state.stall.follow(leader, state.timing, now: state.now)
         state.perform(.connect(to: leader))
     }
 
