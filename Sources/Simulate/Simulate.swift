@@ -15,7 +15,7 @@ import Synchronization
         .activeProcessorCount
     @Option(help: "Stop after this many failures.") var failures = 20
 
-    @Flag(help: "Run only the trial across regions, which is much shorter.") var regions = false
+    @Option(help: "Run only this trial, which is much shorter.") var trial: ShortTrial?
 
     @Flag(help: "Simulate the calls of a client, and not an ensemble.") var calls: Bool = false
 
@@ -57,7 +57,7 @@ import Synchronization
     private func runEnsembles() throws {
         let runner: SeedRunner
         do throws(PropertyViolation) {
-            runner = try SeedRunner(onlyRegions: regions)
+            runner = try SeedRunner(only: trial)
         } catch {
             if seed == SeedRunner.otherEnsemble {
                 for line in SeedRunner.traceOfOtherEnsemble() { print(line) }
@@ -66,14 +66,15 @@ import Synchronization
             throw ExitCode.failure
         }
         if let seed { try replay(runner.run(seed, keepsTrace: true)) }
-        let total = runAll(replay: "make sim-replay SEED=") { runner.run($0) }
+        let command = trial.map { "Simulate --trial \($0.rawValue) --seed " }
+        let total = runAll(replay: command ?? "make sim-replay SEED=") { runner.run($0) }
         for coverageEvent in CoverageEvent.allCases {
             print("\(total.tally[coverageEvent])\t\(coverageEvent.text)")
         }
         total.printSummary()
         // If an event never happened, the run has not tested it.
         let missing = CoverageEvent.allCases.filter { total.tally[$0] == 0 }.map(\.text)
-        let isIncomplete = total.count >= 750 && every == 1 && !regions && !missing.isEmpty
+        let isIncomplete = total.count >= 750 && every == 1 && trial == nil && !missing.isEmpty
         if isIncomplete { print("never happened: \(missing.joined(separator: ", "))") }
         if !total.failures.isEmpty || isIncomplete { throw ExitCode.failure }
     }
@@ -141,3 +142,5 @@ import Synchronization
         return progress.total.withLock { $0 }
     }
 }
+
+extension ShortTrial: ExpressibleByArgument {}

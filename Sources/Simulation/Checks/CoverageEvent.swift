@@ -21,6 +21,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
 
     // An operator's mistakes.
     case loneStartRefused, emptyVoterWaited, earlierDiskIgnored, lossOfCommitsHeld
+    case filesWrittenAgain, filesDeletedOnFullDisk, powerLostAfterDeletion
 
     // Synchronization, and recovery from losses.
     case leaderEstablished, broughtInLineByDiff, broughtInLineByTrunc, broughtInLineBySnap
@@ -53,7 +54,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     case leaderFailedBeforeDial, leaderFailedInDiscovery, leaderFailedInSynchronization
     case leaderFailedInTransfer, leaderFailedInBroadcast
     case slowDisksGotLeader, slowPromiseAwaited, leaderOutlivedPauseOfAll, stalledTransferEnded
-    case oneElectionInRegions, leaderStoppedInRegions, lossyLeaderReplaced
+    case oneElectionInRegions, leaderStoppedInRegions, lossyLeaderReplaced, furtherLeaderLostPackets
 
     /// The case's name as words.
     package var text: String {

@@ -46,8 +46,7 @@ struct SimulatedNetwork {
     var held: [(connection: Int, toLeader: Bool, deliver: () -> Void)] = []
     /// The additional delay of slow links, in milliseconds.
     var slow: [NetworkLink: Int64] = [:]
-    /// The server that loses 30 % of the packets that it sends.
-    var lossy: PeerID?
+    var loss: PacketLoss?
     /// Links on which the connections between leaders and learners deliver no data.
     var mute: Set<NetworkLink> = []
     /// Between regions, in milliseconds. These replace the random delays.
@@ -80,13 +79,12 @@ extension NodeSimulation {
             + (network.slow[link] ?? 0)
     }
 
-    /// How much later a packet arrives because TCP must send it again, after 200 ms and then ever
-    /// more rarely. A packet that waits behind a lost one travels with it.
-    private func retransmissionDelay(_ link: NetworkLink, behind arrival: Int64) -> Int64 {
-        guard network.lossy == link.from, arrival <= now + faults.delay else { return 0 }
-        var delay: Int64 = 0
-        while Int.random(in: 0..<10, using: &random) < 3 { delay = 2 * delay + 200 }
-        return delay
+    /// When a packet arrives, if the one before it on its connection arrives at `previous`.
+    private func arrival(on link: NetworkLink, behind previous: Int64) -> Int64 {
+        let earliest = max(previous, now + latency(link))
+        guard let loss = network.loss else { return earliest }
+        return earliest
+            + loss.delay(on: link, isBehindLoss: previous > now + faults.delay, using: &random)
     }
 
     // MARK: Elections
@@ -113,13 +111,9 @@ extension NodeSimulation {
         guard !network.blocked.contains(link) else { return }
         let node = self[link.to]
         let life = node.life
-        var arrival = now + latency(link)
         // A vote overtakes another only if a connection is replaced, which is a fault.
-        if !isChaotic {
-            let previous = network.lastVoteArrivals[link] ?? 0
-            arrival = max(arrival + retransmissionDelay(link, behind: previous), previous)
-            network.lastVoteArrivals[link] = arrival
-        }
+        let arrival = arrival(on: link, behind: isChaotic ? 0 : network.lastVoteArrivals[link] ?? 0)
+        if !isChaotic { network.lastVoteArrivals[link] = arrival }
         after(arrival - now) {
             node.deliverZabInput(life, .notification(notification, from: link.from))
         }
@@ -161,10 +155,11 @@ extension NodeSimulation {
             }
         }
         // TCP and TLS each need a round trip.
-        let handshakes = network.roundTrips[NetworkLink(from: learner.id, to: leader)].map {
-            2 * $0
-        }
-        after(learner.pause + (handshakes ?? randomDelay(faults.delay))) { [self] in
+        let link = NetworkLink(from: learner.id, to: leader)
+        let handshakes = network.roundTrips[link].map { 2 * $0 } ?? randomDelay(faults.delay)
+        let lost = network.loss?.handshakeDelay(on: link, using: &random) ?? 0
+        guard lost < Self.dialTimeout else { return after(Self.dialTimeout, fail) }
+        after(learner.pause + handshakes + lost) { [self] in
             guard learner.life == life, learner.isRunning, learner.links.dials == dial else {
                 return
             }
@@ -249,10 +244,9 @@ extension NodeSimulation {
             }
             return
         }
-        let arrival = now + latency(link)
         let earliest =
             toLeader ? connection.lastArrival.toLeader : connection.lastArrival.toLearner
-        let time = max(earliest, arrival + retransmissionDelay(link, behind: earliest))
+        let time = arrival(on: link, behind: earliest)
         if toLeader {
             network.connections[number]?.lastArrival.toLeader = time
         } else {

@@ -214,7 +214,7 @@ extension NodeSimulation {
 
     /// Whether these nodes are all synchronized with the same leader. A learner does not notice
     /// immediately that its connection is broken, so connections are checked too.
-    private func areSynchronized(_ nodes: [SimulatedNode]) -> Bool {
+    func areSynchronized(_ nodes: [SimulatedNode]) -> Bool {
         let replicas = nodes.compactMap(\.replica)
         let isConnected = nodes.allSatisfy { node in
             node.links.uplink.map { network.connections[$0]?.isBroken == false } ?? true
@@ -319,17 +319,12 @@ extension NodeSimulation {
     /// Requires that a healthy quorum does not wait long for faulty voters, or that a slow ensemble
     /// extends its timeouts enough.
     private func checkProgressWhileFaultsLast() throws(PropertyViolation) {
-        guard stranger == nil, ensemble.voters.count >= 3 else { return }
         // In this time, the nodes forget the leaders that they have given up.
-        quietUntil = now + 11_000
-        try run(for: 11_000)
-        guard let leader, areSynchronized(nodes) else {
-            throw PropertyViolation("all nodes are healthy, but do not keep their leader")
-        }
+        guard let leader = try leader(afterCalm: 11_000) else { return }
         if random.oneIn(4) {
             try SlowEnsembleTrial(in: self, ledBy: leader).checkToleranceOfSlowness()
         } else if random.oneIn(2) {
-            try LossyLeaderTrial(in: self, ledBy: leader).checkWrites()
+            try LossyLeaderTrial(in: self).checkWrites(ledBy: leader)
         } else {
             lastingFaults = LastingFaultsTrial(in: self)
             defer { lastingFaults = nil }
@@ -338,14 +333,21 @@ extension NodeSimulation {
         try checkProgress(of: Set(ids))
     }
 
-    /// During `calm`, the nodes forget the delays that they have seen.
-    func checkFewElectionsInRegions(afterCalm calm: Int64) throws(PropertyViolation) {
-        guard stranger == nil, ensemble.voters.count >= 3 else { return }
-        quietUntil = now + calm + 10_000
+    /// Lets the ensemble run without writes. Nil if no other quorum could replace the leader.
+    func leader(afterCalm calm: Int64) throws(PropertyViolation) -> SimulatedNode? {
+        guard stranger == nil, ensemble.voters.count >= 3 else { return nil }
+        quietUntil = now + calm
         try run(for: calm)
         guard let leader, areSynchronized(nodes) else {
             throw PropertyViolation("all nodes are healthy, but do not keep their leader")
         }
+        return leader
+    }
+
+    /// During `calm`, the nodes forget the delays that they have seen.
+    func checkFewElectionsInRegions(afterCalm calm: Int64) throws(PropertyViolation) {
+        guard let leader = try leader(afterCalm: calm) else { return }
+        quietUntil = now + 10_000
         try RegionsTrial(in: self, ledBy: leader).checkFewElections()
         try checkProgress(of: Set(ids))
         for node in nodes { try checkFinalState(of: node) }

@@ -33,6 +33,7 @@ package final class NodeSimulation {
     private let hasSlots: Bool
     private let hasHandovers: Bool
     private let endsWithMistakes: Bool
+    private let endsWithDeletions: Bool
     let hasPortClients: Bool
     /// Nil in a run whose leaders are not told to stop during the disturbances.
     private(set) var plannedStops: PlannedStops?
@@ -95,6 +96,7 @@ package final class NodeSimulation {
         hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
         endsWithMistakes = memberChanges == nil && strangeDisk == nil && seed % 6 == 1
+        endsWithDeletions = strangeDisk == nil && seed % 8 == 6
         hasKeys = seed % 7 == 2
         hasSlots = seed % 14 == 12
         hasPortClients = seed % 9 == 0
@@ -162,18 +164,26 @@ package final class NodeSimulation {
         haveAllComeBack = true
         try checkFullRecovery()
         count(.allCameBack)
+        if endsWithDeletions { try DeletedFilesTrial(in: self).run() }
         if endsWithMistakes { try OperatorMistakesTrial(in: self).run() }
     }
 
-    /// Runs only the trial of `RegionsTrial`, on new nodes. That takes a small part of the time of
-    /// `run`.
-    package func runInRegions() throws(PropertyViolation) {
+    /// Runs only one trial.
+    package func run(only trial: ShortTrial) throws(PropertyViolation) {
         defer { breakReferenceCycles() }
-        guard faults.hasHeartbeats else { return }
+        guard faults.hasHeartbeats || trial == .deletedFiles else { return }
         isChaotic = false
         haveAllComeBack = true
         try checkProgress(of: Set(ids))
-        try checkFewElectionsInRegions(afterCalm: 1_000)
+        switch trial {
+        case .regions:
+            try checkFewElectionsInRegions(afterCalm: 1_000)
+        case .lossyLeaders:
+            guard let leader = try leader(afterCalm: 11_000) else { return }
+            try LossyLeaderTrial(in: self).checkWrites(ledBy: leader)
+        case .deletedFiles:
+            try DeletedFilesTrial(in: self).run()
+        }
     }
 
     /// Removes everything that refers to the simulation. Otherwise its memory would never be freed.

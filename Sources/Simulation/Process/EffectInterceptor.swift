@@ -38,6 +38,7 @@ final class EffectInterceptor: ReplicaEnvironment {
         case .saveMembers(let committed, _): environment.didCommit(committed, at: node)
         case .trustLog: if !node.hasLeft { didTrustLog(core) }
         case .saveLoss(let zxid):
+            node.distrusts += 1
             // After a failure, only the next start shows whether the loss is recorded.
             let epoch = core.replica?.peer.state.currentEpoch ?? 0
             node.set(.mayHaveLost(bound: LogEnd(epoch: max(epoch, zxid.epoch), zxid: zxid)))

@@ -53,6 +53,9 @@ final class SimulatedNode {
     /// Whether any node had applied a transaction when this process started.
     private(set) var startedAfterCommits = false
 
+    /// How often the protocol has stopped relying on the disk, as before it takes a leader's state.
+    var distrusts: Int = 0
+
     /// Decides whether the process gives up its state.
     var repair: StateRepairPolicy?
     /// Whether the node publishes wrong digests. This ends when its state is replaced.
@@ -126,6 +129,7 @@ final class SimulatedNode {
         if life == 1, !environment.faults.beginsEmpty { allowEmptyDisk() }
         let threads = SimulatedThreads(of: self)
         do throws(StorageError) {
+            try finishRewriting(on: disk)
             let opened = try OpenedNode.open(
                 settings, on: disk, now: environment.now, logger: logger,
                 keepHistory: realHistory?.opener(threads, logger: logger))
@@ -142,6 +146,7 @@ final class SimulatedNode {
         } catch {
             threads.discardWork()
             realHistory?.didStop()
+            if disk.changesUntilPowerLoss == 0 { return stop(powerLoss: true) }
             guard disk.freeBytes == nil else {
                 environment.addTrace("\(id) cannot start: \(error)")
                 return environment.after(500) { [self] in start() }
@@ -156,10 +161,18 @@ final class SimulatedNode {
         environment.openElectionConnections(self)
     }
 
+    /// As `aviary serve` does first.
+    private func finishRewriting(on disk: MemoryDisk) throws(StorageError) {
+        try NewFolders(beside: settings.directory, now: environment.wallClock, on: disk).recover()
+    }
+
     private func didLog(_ line: String) {
         environment.addTrace("\(id): \(line)")
         realHistory?.didLog(line)
         if line.hasPrefix("wrote snapshot") { environment.count(.snapshotWritten) }
+        if line.hasPrefix("this node has written its state") {
+            environment.count(.filesWrittenAgain)
+        }
         if line.hasPrefix("purged") { environment.count(.logPurged) }
     }
 
@@ -172,15 +185,20 @@ final class SimulatedNode {
             return environment.fail("\(id) starts with \(last), but has acknowledged \(end.zxid)")
         }
         guard environment.random.oneIn(4) else { return }
-        let copy = disk.copy()
+        guard try stateAfterPowerLoss(on: disk.copy()).log.lastLogged >= last else {
+            return environment.fail("\(id) relies on \(last), which is only in the system's memory")
+        }
+    }
+
+    /// What a start finds on a copy of this node's disk, after a loss of power.
+    func stateAfterPowerLoss(on copy: MemoryDisk) throws(StorageError) -> PeerState {
         (copy.freeBytes, copy.changesUntilPowerLoss) = (nil, nil)
         (copy.failsNextSync, copy.failsNextWrite) = (false, false)
         copy.crash(using: &environment.random)
         let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
+        try finishRewriting(on: copy)
         let again = try OpenedNode.open(settings, on: copy, now: environment.now, logger: logger)
-        guard again.peer.state.log.lastLogged >= last else {
-            return environment.fail("\(id) relies on \(last), which is only in the system's memory")
-        }
+        return again.peer.state
     }
 
     /// Whether a copy of the disk opens with only this node's own line.

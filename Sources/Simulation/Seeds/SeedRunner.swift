@@ -13,12 +13,12 @@ package struct SeedRunner: Sendable {
     package static let otherEnsemble: UInt64 = 0
 
     private let strangeDisk: MemoryDisk
-    private let onlyRegions: Bool
+    private let trial: ShortTrial?
 
-    /// - Parameter onlyRegions: Whether each run consists of `NodeSimulation.runInRegions`.
+    /// - Parameter trial: All that each run consists of; nil for whole runs.
     /// - Throws: The first guarantee that was broken while `strangeDisk` was made.
-    package init(onlyRegions: Bool = false) throws(PropertyViolation) {
-        self.onlyRegions = onlyRegions
+    package init(only trial: ShortTrial? = nil) throws(PropertyViolation) {
+        self.trial = trial
         let other = NodeSimulation(seed: SeedRunner.otherEnsemble)
         try other.run()
         strangeDisk = other.disk(of: 3)
@@ -38,7 +38,7 @@ package struct SeedRunner: Sendable {
             keepsTrace: keepsTrace)
         var broken: String?
         do throws(PropertyViolation) {
-            try onlyRegions ? simulation.runInRegions() : simulation.run()
+            if let trial { try simulation.run(only: trial) } else { try simulation.run() }
         } catch {
             broken = error.description
         }

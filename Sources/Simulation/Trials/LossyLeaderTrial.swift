@@ -4,14 +4,11 @@ import Replica
 import Zab
 
 /// The leader loses packets, so that its followers leave it in turns, and its log is the longest. The
-/// healthy quorum must not wait for it again.
+/// healthy quorum must not wait for it again, nor for the next leader that does the same.
 ///
 /// - Source: docs/internals/zab.md, "A leader that loses packets".
 struct LossyLeaderTrial {
     private let environment: NodeSimulation
-    private let leader: SimulatedNode
-    /// The other voters, in random order.
-    private let followers: [SimulatedNode]
     private let probe: WriteProbe
 
     /// The promised bound, without round trips and syncs.
@@ -19,47 +16,86 @@ struct LossyLeaderTrial {
     /// A little less than the time for which followers wait for a silent leader.
     private static let leaderTimeout: Int64 = 1_900
 
-    /// - Precondition: All nodes follow `leader`, and at least three of them vote. No follower asks
+    /// - Precondition: All nodes follow one leader, and at least three of them vote. No follower asks
     ///   for other candidates.
-    init(in environment: NodeSimulation, ledBy leader: SimulatedNode) {
+    init(in environment: NodeSimulation) {
         self.environment = environment
-        self.leader = leader
-        followers = environment.nodes.filter { $0.isVoter && $0 !== leader }
-            .shuffled(using: &environment.random)
         probe = WriteProbe(in: environment)
     }
 
-    func checkWrites() throws(PropertyViolation) {
-        defer { (environment.network.lossy, environment.network.mute) = (nil, []) }
-        if environment.random.oneIn(2) {
-            environment.addTrace("\(leader.id) loses packets")
-            environment.network.lossy = leader.id
-            try write(for: 15_000)
-        } else {
-            try cutFollowersInTurns()
+    func checkWrites(ledBy leader: SimulatedNode) throws(PropertyViolation) {
+        defer { (environment.network.loss, environment.network.mute) = (nil, []) }
+        switch Int.random(in: 0..<3, using: &environment.random) {
+        case 0:
+            lose(percent: 30, at: leader, inBothDirections: false)
+            try write(beside: leader, for: 15_000)
+        case 1: try cutFollowersInTurns(from: leader)
+        default: try loseAtOneLeaderAfterAnother()
         }
         if environment.leader !== leader { environment.count(.lossyLeaderReplaced) }
     }
 
-    private func cutFollowersInTurns() throws(PropertyViolation) {
+    private func lose(percent: Int, at leader: SimulatedNode, inBothDirections: Bool) {
+        environment.addTrace("\(leader.id) loses \(percent) % of its packets")
+        environment.network.loss = PacketLoss(
+            server: leader.id, percent: percent, isInBothDirections: inBothDirections)
+    }
+
+    private func followers(of leader: SimulatedNode) -> [SimulatedNode] {
+        environment.nodes.filter { $0.isVoter && $0 !== leader }
+    }
+
+    private func cutFollowersInTurns(from leader: SimulatedNode) throws(PropertyViolation) {
+        let followers = followers(of: leader).shuffled(using: &environment.random)
         for follower in followers {
             environment.addTrace("the data of \(leader.id) do not reach \(follower.id)")
             environment.network.mute.insert(NetworkLink(from: leader.id, to: follower.id))
-            try write(for: 100 + environment.randomDelay(1_400 / Int64(followers.count)))
+            try write(
+                beside: leader, for: 100 + environment.randomDelay(1_400 / Int64(followers.count)))
         }
         environment.addTrace("the connections of \(leader.id) are reset")
         for (number, connection) in environment.network.connections.sorted(by: { $0.key < $1.key })
         where connection.leader === leader && !connection.isBroken {
             environment.hangUp(number, from: connection.learner.id)
         }
-        try write(for: 5_000)
+        try write(beside: leader, for: 5_000)
     }
 
-    private func write(for duration: Int64) throws(PropertyViolation) {
+    /// Each leader loses packets until it is replaced. The next one begins when all are ready again.
+    private func loseAtOneLeaderAfterAnother() throws(PropertyViolation) {
+        for episode in 0..<5 {
+            guard let leader = environment.leader, let epoch = leader.replica?.status.epoch else {
+                throw PropertyViolation("all nodes are synchronized, but none of them leads")
+            }
+            let percent = Int.random(in: 45...50, using: &environment.random)
+            lose(percent: percent, at: leader, inBothDirections: true)
+            try write(beside: leader, for: 14_000) {
+                environment.leaders.contains { $0.key > epoch && $0.value != leader.id }
+                    && probe.outage < 100
+            }
+            environment.addTrace("\(leader.id) loses no more packets")
+            environment.network.loss = nil
+            try write(beside: leader, for: environment.healingLimit) { areAllReady }
+            guard areAllReady else { return }
+            if episode > 0 { environment.count(.furtherLeaderLostPackets) }
+        }
+    }
+
+    /// Whether the last fault is over. It also delays votes that are still on their way.
+    private var areAllReady: Bool {
+        environment.areSynchronized(environment.nodes)
+            && probe.outage < 100 + environment.faults.failover
+            && environment.network.lastVoteArrivals.values.allSatisfy { $0 <= environment.now }
+    }
+
+    private func write(
+        beside leader: SimulatedNode, for duration: Int64, until isDone: () -> Bool = { false }
+    ) throws(PropertyViolation) {
+        let followers = followers(of: leader)
         let limit = Self.baseLimit + environment.faults.failover
         let end = environment.now + duration
         var withoutTransferAt = environment.now
-        while environment.now < end {
+        while environment.now < end, !isDone() {
             let transfers = followers.contains { $0.replica?.receivedBytes != nil }
             try probe.write(through: followers)
             if transfers { probe.excuseLastInterval() } else { withoutTransferAt = environment.now }

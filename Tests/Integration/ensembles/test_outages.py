@@ -84,6 +84,10 @@ def connected_learners(member):
         return len(subprocess.check_output(command).splitlines())
 
 
+def one_leads(members):
+    return any(member.role() == "leader" and member.ready() for member in members)
+
+
 class TestCleanFault:
     @pytest.mark.parametrize("fault", ["killed", "frozen", "unplugged"])
     def test_the_leader_is_replaced(self, start, fault):
@@ -125,18 +129,35 @@ class TestLostPackets:
         ensemble = start(3)
         leader = ensemble.leader()
         others = ensemble.followers()
-
-        def another_leads():
-            return any(other.role() == "leader" and other.ready() for other in others)
-
         with Users(ensemble, others) as users:
             began = time.monotonic()
             gradual.lose_packets(ensemble.network, leader.id, 30)
-            eventually(another_leads, "another member leads", 180, pause=0.2)
+            eventually(lambda: one_leads(others), "another member leads", 180, pause=0.2)
             print(f"another member leads after {time.monotonic() - began:.1f} s")
             users.check(AFTER_ANY_FAULT)
         print(f"the first leader led {leader.process.output().count('leading in broadcast')} times")
-        assert another_leads()
+        assert one_leads(others)
+
+    @also_managed
+    def test_one_leader_after_the_other_loses_half_of_them(self, start, is_managed):
+        """Each does so until it is replaced, or for 14 s. The next one begins when all are ready."""
+        ensemble = start(3, is_managed)
+        outages = []
+        for _ in range(15):
+            leader, others = ensemble.leader(), ensemble.followers()
+            with SteadyLoad(others) as load:
+                load.wait_for_writes()
+                began = time.monotonic()
+                gradual.lose_packets(ensemble.network, leader.id, random.randint(45, 50))
+                while time.monotonic() < began + 14 and not one_leads(others):
+                    time.sleep(0.05)
+                gradual.heal(ensemble.network)
+                load.wait_for_writes()
+                outages.append(load.outage(began))
+            check_writes(load)
+            ensemble.wait_ready()
+        print("no writes for", ", ".join(f"{outage:.2f}" for outage in outages), "s")
+        assert max(outages) <= AFTER_ANY_FAULT
 
     def test_a_leader_that_its_followers_leave_in_turns_is_not_elected_again(self, start):
         ensemble = start(3)

@@ -28,6 +28,11 @@ def lose_packets(network, number, percent):
         _drop(network, f"ip {side} {network.address(number)} numgen random mod 100 < {percent}")
 
 
+def heal(network):
+    """No more packets are lost."""
+    _run(network, "switch", "nft delete table bridge faults")
+
+
 def lose_large_packets(network, number):
     """As with a wrong MTU, between a server and the other servers."""
     for side, other in (("saddr", "daddr"), ("daddr", "saddr")):

@@ -1,0 +1,7 @@
+/// The trials that can run on new nodes, without the disturbances. That takes a small part of the time
+/// of a whole run.
+package enum ShortTrial: String, CaseIterable, Sendable {
+    case regions
+    case lossyLeaders = "lossy-leaders"
+    case deletedFiles = "deleted-files"
+}
