@@ -12,7 +12,7 @@ extension LeaderObstacle {
             self = .stopping
         } else if isLeftBehind {
             self = .behind
-        } else if alarms.contains(where: [.noSpace, .diskFailed, .filesLost].contains) {
+        } else if alarms.contains(where: [Alarm.noSpace, .diskFailed, .filesLost].contains) {
             self = .refusesWrites
         } else {
             return nil
