@@ -285,24 +285,11 @@ private struct Holders {
         self.target = target
         prunes = rules.prunes
         for path in rules.except {
-            var ancestor = Self.deepestAncestor(of: path, in: current)
+            var ancestor = path.parent.flatMap(current.nearestZnode)
             while let znode = ancestor, found.insert(znode).inserted {
                 ancestor = current.parent(of: znode)
             }
         }
-    }
-
-    /// A binary search, because a path may have thousands of levels.
-    private static func deepestAncestor(of path: ZnodePath, in tree: DataTree) -> ZnodeID? {
-        var ends = path.bytes.indices.filter { path.bytes[$0] == ZnodeStore.slash }[...]
-        var deepest: ZnodeID?
-        while !ends.isEmpty {
-            let middle = ends.startIndex + ends.count / 2
-            let ancestor = tree.find(ZnodePath(bytes: Array(path.bytes[..<ends[middle]])))
-            deepest = ancestor ?? deepest
-            ends = ancestor == nil ? ends[..<middle] : ends[(middle + 1)...]
-        }
-        return deepest
     }
 
     /// Searches only below the znodes that it is asked about, and each subtree once.

@@ -106,6 +106,10 @@ package struct TreeChange: Sendable {
             throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
         }
         try OwnerAccess.requireSubtreeReadable(path, in: basis.tree, basis.credentials)
+        if moment == nil, target.find(path) == nil {
+            throw Problem(.noNode, Self.missingInSnapshot, path: path)
+        }
+        try checkPlace(basis)
         let plan = try TreePlan(self, basis)
         if basis.credentials.role < .admin, moment == nil, let entry = plan.difference.acl.first {
             throw Problem(
@@ -113,10 +117,6 @@ package struct TreeChange: Sendable {
                 "An owner's import is one transaction, which cannot change an ACL. Use /v1/acl.",
                 path: plan.difference.path(of: entry))
         }
-        if moment == nil, target.find(path) == nil {
-            throw Problem(.noNode, Self.missingInSnapshot, path: path)
-        }
-        try checkPlace(plan.difference, basis)
         if !mayOpen, !basis.progress.hasBegun { try refuseOpenZnodes(in: plan.difference) }
         return plan
     }
@@ -157,10 +157,8 @@ package struct TreeChange: Sendable {
     ///
     /// - Throws: `no-node` if the top exists neither now nor in the target; `no-parent` and
     ///   `ephemeral-parent` if it cannot be created.
-    private func checkPlace(_ difference: TreeDifference, _ basis: PlanningContext)
-        throws(Problem)
-    {
-        let (path, now, credentials) = (difference.path, difference.currentTree, basis.credentials)
+    private func checkPlace(_ basis: PlanningContext) throws(Problem) {
+        let (now, credentials) = (basis.tree, basis.credentials)
         guard now.find(path) == nil else { return }
         let missing = now.missingAncestors(of: path)
         if let highest = missing.first, !createsParents {
@@ -173,7 +171,7 @@ package struct TreeChange: Sendable {
         if let above = (missing.first ?? path).parent.flatMap({ now.find($0) }) {
             if case .ephemeral = now.mode(of: above) { throw Problem(.ephemeralParent, path: path) }
         }
-        guard difference.targetTree.find(path) != nil else { throw Problem(.noNode, path: path) }
+        guard target.find(path) != nil else { throw Problem(.noNode, path: path) }
         _ = try basis.missingAncestors(of: path)
     }
 }

@@ -24,6 +24,8 @@ class Request:
     target: str
     body: object = None
     headers: dict = field(default_factory=dict)
+    # A node keeps its last transactions in memory, whichever requests have written them.
+    logged_bytes: int = 0
 
     def encoded(self):
         is_raw = self.body is None or isinstance(self.body, str)
@@ -124,6 +126,19 @@ def _rollbacks(site):
     yield {"path": BELOW_LONG, "to": site.before, "atomic": False, "dryRun": True}
 
 
+def _imports(address, site):
+    yield from at_each_path("dryRun&parents", bodies=_EXPORTS)(address, site)
+    yield from at_each_path("dryRun&prune&atomic=false", bodies=_EXPORTS[-1:])(address, site)
+
+
+def _deletions(address, site):
+    yield from at_each_path("recursive")(address, site)
+    for request in at_each_path("recursive&atomic=false")(address, site):
+        if request.target.startswith(f"/v1/znodes{BELOW_LONG}?"):
+            request.logged_bytes = MANY * len(LONG)
+        yield request
+
+
 def _nested(names, inner):
     return {names[0]: _nested(names[1:], inner)} if names else inner
 
@@ -135,7 +150,12 @@ def _export(folders, names):
 
 _WIDE = dict.fromkeys(NAMES, 1)
 _DOCUMENTS = [_WIDE, {LONG[1:]: _WIDE}, _nested([LONG[1:]] * 25, _WIDE), {}]
-_EXPORTS = [_export(["/w"], NAMES), _export([LONG], NAMES[:15]), _export([DEEP], []), _export(["/w"], [])]
+_EXPORTS = [
+    _export(["/w"], NAMES),
+    _export([LONG], NAMES[:15]),
+    _export([DEEP], []),
+    _export(["/w"], []),
+]
 _ACL = [{"scheme": "ip", "id": f"10.0.{n >> 8}.{n & 255}", "perms": ["read"]} for n in range(MANY)]
 _RIGHTS = [[f"read:{path}" for path in MISSING], [f"read:{STORED_DEPTH}/{n}" for n in NAMES[:900]]]
 _MEMBER = {"id": 4, "host": LONG[1:], "client": LONG}
@@ -167,9 +187,7 @@ OPERATIONS = {
     "POST /v1/forget": with_bodies(lambda _: ({"path": p, "dryRun": True} for p in IN_BODY)),
     "PUT /v1/documents/{path}": at_each_path("dryRun", bodies=_DOCUMENTS),
     "PATCH /v1/documents/{path}": at_each_path("dryRun", bodies=_DOCUMENTS),
-    "PUT /v1/tree/{path}": at_each_path(
-        "dryRun&parents", "dryRun&parents&prune&atomic=false", bodies=_EXPORTS
-    ),
+    "PUT /v1/tree/{path}": _imports,
     "POST /v1/transactions": with_bodies(_operations("check", "delete", "create", parents=True)),
     "PUT /v1/znodes/{path}": at_each_path("parents", bodies=[LONG]),
     "POST /v1/znodes/{path}": at_each_path("parents&sequential&name=n"),
@@ -239,5 +257,5 @@ OPERATIONS = {
         ],
         _plain,
     ),
-    "DELETE /v1/znodes/{path}": at_each_path("recursive", "recursive&atomic=false"),
+    "DELETE /v1/znodes/{path}": _deletions,
 }

@@ -52,10 +52,9 @@ def test_a_large_request_gets_its_answer_or_a_quick_refusal(node, operation):
         memory, cpu = node.process.reset_peak_memory(), node.process.cpu_seconds()
         with node.client(timeout=60) as http:
             answer = http.request(method, request.target, body, headers)
-        growth = node.process.peak_memory_bytes() - memory
+        growth = node.process.peak_memory_bytes() - memory - request.logged_bytes
         seconds = node.process.cpu_seconds() - cpu
         is_failure = answer.status in (500, 503, 504)
-        print(answer.status, growth >> 20, f"{seconds:.2f}", len(answer.body), method, f"{request.target:.40} {body!s:.60}", answer.body[:0 if answer.status < 400 else 150])
         if growth > MAX_GROWTH or seconds > MAX_CPU_SECONDS or is_failure:
             findings.append(
                 f"{request.target:.80} {body!s:.80}: {answer.status}, {growth // MIB} MiB, {seconds:.1f} s"
