@@ -76,11 +76,16 @@ extension PeerHarness {
 }
 
 @Suite struct DoubtTests {
-    @Test(arguments: Reached.allCases)
+    @Test(arguments: Reached.allCases.filter { $0 != .growingPauses })
     func `a quorum waits two seconds for a silent leader`(reached: Reached) {
         var server = PeerHarness.joined(until: reached)
         #expect(server.waitOut() == 2_000)
         #expect(server.peer.state.absent == [3])
+    }
+
+    @Test func `a learner that has waited again and again joins the first doubter`() {
+        var server = PeerHarness.joined(until: .growingPauses)
+        #expect(server.waitOut() == 0)
     }
 
     @Test(arguments: [Reached.followerInfo, .promise, .diff, .snap, .newLeader])

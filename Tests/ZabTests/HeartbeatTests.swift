@@ -85,8 +85,12 @@ extension PeerHarness {
         #expect(server.stallTimeout == 500)
     }
 
-    @Test func aLeaderAsksForAGracePeriodWhileANewLearnerGetsItsState() throws {
+    @Test(arguments: [(40_000, 10_000), (1_000, 500)] as [(Int, Milliseconds)])
+    func aLeaderAsksForAGracePeriodWhileANewLearnerGetsMuch(bytes: Int, grace: Milliseconds) throws
+    {
         var (server, followers) = PeerHarness.leading()
+        server.propose(String(repeating: "x", count: bytes))
+        for each in followers { server.acknowledge(server.peer.state.log.lastLogged, on: each) }
         func limit() throws -> Milliseconds? {
             server.hearHeartbeats(on: followers)
             for case .network(.send(let packet, followers[0])) in server.pass(100)
@@ -98,7 +102,7 @@ extension PeerHarness {
         let epoch = server.peer.state.currentEpoch
         let new = server.introduce(3, accepted: epoch)
         server.promise(current: -1, last: .zero, ends: epochEnds(), on: new)
-        #expect(try limit() == 10_000)
+        #expect(try limit() == grace)
         server.acknowledge(zxid(epoch, 0), on: new)
         #expect(try limit() == 500)
     }
@@ -178,12 +182,13 @@ extension PeerHarness {
         #expect(server.stallTimeout == 500)
     }
 
-    @Test func eachSilentLeaderGivesTheNextOneMoreTime() {
+    @Test func onlyTheSilentLeaderItselfGetsMoreTime() {
         var server = PeerHarness.watching()
-        for (epoch, stallTimeout): (Epoch, Milliseconds) in [(2, 750), (3, 1_130)] {
+        let leaders: [(PeerID, Milliseconds)] = [(3, 750), (2, 500), (3, 1_130), (2, 750)]
+        for (leader, stallTimeout) in leaders {
             server.pass(server.stallTimeout)
             server.drain()
-            server.follow(epoch: epoch)
+            server.follow(epoch: server.peer.state.currentEpoch + 1, leader: leader)
             server.beat()
             #expect(server.stallTimeout == stallTimeout)
         }

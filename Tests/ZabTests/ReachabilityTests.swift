@@ -151,11 +151,20 @@ import Testing
         for (counter, leaders) in [(1, [2]), (2, [3])] as [(UInt32, [PeerID])] {
             var server = PeerHarness(id: 2, log: log(1, 1...1), accepted: 1, current: 1)
             server.drain()
+            server.pass(100)
             let vote = Vote(leader: 3, zxid: zxid(1, counter), peerEpoch: 1)
             let effects = hear(
                 3, for: vote, own: counter, reaching: [1, 2, 3], canLead: false, &server)
             #expect(effects.notifications(to: 1).map(\.leader) == leaders)
         }
+    }
+
+    @Test func `a candidate that asks for a pause gets no vote before the others could speak`() {
+        var server = PeerHarness(id: 2, log: log(1, 1...1), accepted: 1, current: 1)
+        server.drain()
+        let vote = Vote(leader: 3, zxid: zxid(1, 2), peerEpoch: 1)
+        let effects = hear(3, for: vote, own: 2, reaching: [1, 2, 3], canLead: false, &server)
+        #expect(effects.notifications(to: 1).map(\.leader) == [2])
     }
 
     /// Server 3 has already left server 1, and votes for itself.
@@ -178,6 +187,7 @@ import Testing
     @Test func `a vote returns to a candidate only when its pause has ended`() {
         var server = PeerHarness(of: Set(1...7), log: log(1, 1...1), accepted: 1, current: 1)
         server.drain()
+        server.pass(100)
         func answer(to voter: PeerID, for leader: PeerID, canLead: Bool) -> [PeerID] {
             let vote = Vote(leader: leader, zxid: zxid(1, 2), peerEpoch: 1)
             return hear(voter, for: vote, own: 2, reaching: [1, 4, 7], canLead: canLead, &server)
