@@ -55,6 +55,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     case leaderFailedInTransfer, leaderFailedInBroadcast
     case slowDisksGotLeader, slowPromiseAwaited, leaderOutlivedPauseOfAll, stalledTransferEnded
     case oneElectionInRegions, leaderStoppedInRegions, lossyLeaderReplaced, furtherLeaderLostPackets
+    case failingLeadersReplaced
 
     /// The case's name as words.
     package var text: String {

@@ -17,6 +17,12 @@ final class WriteProbe {
     /// In milliseconds.
     var outage: Int64 { environment.now - outageBeganAt }
 
+    /// Whether the last fault is over. It also delays votes that are still on their way.
+    var areAllReady: Bool {
+        environment.areSynchronized(environment.nodes) && outage < 100 + environment.faults.failover
+            && environment.network.lastVoteArrivals.values.allSatisfy { $0 <= environment.now }
+    }
+
     /// Writes through a running one of these nodes, and runs the simulation until the next write is due.
     func write(through nodes: [SimulatedNode]) throws(PropertyViolation) {
         if let node = nodes.filter(\.isRunning).randomElement(using: &environment.random) {

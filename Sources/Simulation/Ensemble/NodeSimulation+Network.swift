@@ -47,6 +47,8 @@ struct SimulatedNetwork {
     /// The additional delay of slow links, in milliseconds.
     var slow: [NetworkLink: Int64] = [:]
     var loss: PacketLoss?
+    /// The leader whose connections carry only one packet in 400 ms, in each direction.
+    var trickling: PeerID?
     /// Links on which the connections between leaders and learners deliver no data.
     var mute: Set<NetworkLink> = []
     /// Between regions, in milliseconds. These replace the random delays.
@@ -246,7 +248,8 @@ extension NodeSimulation {
         }
         let earliest =
             toLeader ? connection.lastArrival.toLeader : connection.lastArrival.toLearner
-        let time = arrival(on: link, behind: earliest)
+        let trickles = network.trickling == connection.leader.id
+        let time = arrival(on: link, behind: trickles ? earliest + 400 : earliest)
         if toLeader {
             network.connections[number]?.lastArrival.toLeader = time
         } else {

@@ -333,6 +333,16 @@ extension NodeSimulation {
         try checkProgress(of: Set(ids))
     }
 
+    func voters(beside leader: SimulatedNode) -> [SimulatedNode] {
+        nodes.filter { $0.isVoter && $0 !== leader }
+    }
+
+    func checkFailingLeaders() throws(PropertyViolation) {
+        guard faults.hasHeartbeats, let leader = try leader(afterCalm: 11_000) else { return }
+        try FailingLeadersTrial(in: self).checkWrites(ledBy: leader)
+        try checkProgress(of: Set(ids))
+    }
+
     /// Lets the ensemble run without writes. Nil if no other quorum could replace the leader.
     func leader(afterCalm calm: Int64) throws(PropertyViolation) -> SimulatedNode? {
         guard stranger == nil, ensemble.voters.count >= 3 else { return nil }

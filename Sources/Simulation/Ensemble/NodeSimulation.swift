@@ -34,6 +34,7 @@ package final class NodeSimulation {
     private let hasHandovers: Bool
     private let endsWithMistakes: Bool
     private let endsWithDeletions: Bool
+    private let endsWithFailingLeaders: Bool
     let hasPortClients: Bool
     /// Nil in a run whose leaders are not told to stop during the disturbances.
     private(set) var plannedStops: PlannedStops?
@@ -97,6 +98,7 @@ package final class NodeSimulation {
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
         endsWithMistakes = memberChanges == nil && strangeDisk == nil && seed % 6 == 1
         endsWithDeletions = strangeDisk == nil && seed % 8 == 6
+        endsWithFailingLeaders = seed % 16 == 10
         hasKeys = seed % 7 == 2
         hasSlots = seed % 14 == 12
         hasPortClients = seed % 9 == 0
@@ -164,6 +166,7 @@ package final class NodeSimulation {
         haveAllComeBack = true
         try checkFullRecovery()
         count(.allCameBack)
+        if endsWithFailingLeaders { try checkFailingLeaders() }
         if endsWithDeletions { try DeletedFilesTrial(in: self).run() }
         if endsWithMistakes { try OperatorMistakesTrial(in: self).run() }
     }
@@ -181,6 +184,8 @@ package final class NodeSimulation {
         case .lossyLeaders:
             guard let leader = try leader(afterCalm: 11_000) else { return }
             try LossyLeaderTrial(in: self).checkWrites(ledBy: leader)
+        case .failingLeaders:
+            try checkFailingLeaders()
         case .deletedFiles:
             try DeletedFilesTrial(in: self).run()
         }

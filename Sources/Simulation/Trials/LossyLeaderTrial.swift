@@ -41,12 +41,8 @@ struct LossyLeaderTrial {
             server: leader.id, percent: percent, isInBothDirections: inBothDirections)
     }
 
-    private func followers(of leader: SimulatedNode) -> [SimulatedNode] {
-        environment.nodes.filter { $0.isVoter && $0 !== leader }
-    }
-
     private func cutFollowersInTurns(from leader: SimulatedNode) throws(PropertyViolation) {
-        let followers = followers(of: leader).shuffled(using: &environment.random)
+        let followers = environment.voters(beside: leader).shuffled(using: &environment.random)
         for follower in followers {
             environment.addTrace("the data of \(leader.id) do not reach \(follower.id)")
             environment.network.mute.insert(NetworkLink(from: leader.id, to: follower.id))
@@ -75,23 +71,16 @@ struct LossyLeaderTrial {
             }
             environment.addTrace("\(leader.id) loses no more packets")
             environment.network.loss = nil
-            try write(beside: leader, for: environment.healingLimit) { areAllReady }
-            guard areAllReady else { return }
+            try write(beside: leader, for: environment.healingLimit) { probe.areAllReady }
+            guard probe.areAllReady else { return }
             if episode > 0 { environment.count(.furtherLeaderLostPackets) }
         }
-    }
-
-    /// Whether the last fault is over. It also delays votes that are still on their way.
-    private var areAllReady: Bool {
-        environment.areSynchronized(environment.nodes)
-            && probe.outage < 100 + environment.faults.failover
-            && environment.network.lastVoteArrivals.values.allSatisfy { $0 <= environment.now }
     }
 
     private func write(
         beside leader: SimulatedNode, for duration: Int64, until isDone: () -> Bool = { false }
     ) throws(PropertyViolation) {
-        let followers = followers(of: leader)
+        let followers = environment.voters(beside: leader)
         let limit = Self.baseLimit + environment.faults.failover
         let end = environment.now + duration
         var withoutTransferAt = environment.now

@@ -3,5 +3,6 @@
 package enum ShortTrial: String, CaseIterable, Sendable {
     case regions
     case lossyLeaders = "lossy-leaders"
+    case failingLeaders = "failing-leaders"
     case deletedFiles = "deleted-files"
 }
