@@ -236,9 +236,8 @@ def test_a_copy_names_the_state_of_its_busy_source(running, top):
             assert running.http.get(source).json == read(running, copy)
 
 
-@pytest.mark.parametrize(("old", "new"), [("/old", "/new"), ("{top}/a/old", "{top}/b/c/new")])
+@pytest.mark.parametrize(("old", "new"), [("/old", "/new"), ("/m/a/old", "/m/b/c/new")])
 def test_a_large_move_is_undone_beside_a_writer(running, top, old, new):
-    old, new = old.format(top=top), new.format(top=top)
     creations = [{"op": "create", "path": f"{old}/child-{n:05}"} for n in range(10_000)]
     operations = [{"op": "create", "path": old, "parents": True}, *creations]
     running.http.post("/v1/transactions", {"operations": operations}).expect(200)

@@ -9,7 +9,13 @@ from harness.seed import SEED
 from harness.waiting import eventually
 
 MINUTE, DAY = 60_000, 86_400_000
-PAGES = ("/v1/cluster", "/v1/cluster/timeline?since=7d", "/v1/node", "/metrics", "/v1/history")
+PAGES = (
+    "/v1/cluster",
+    "/v1/cluster/timeline?since=7d",
+    "/v1/node",
+    "/metrics",
+    "/v1/history?path=/app",
+)
 
 
 @pytest.fixture
@@ -43,6 +49,8 @@ def test_members_start_and_serve_with_any_clock(make_ensemble, clock):
     chance = random.Random(SEED)
     ensemble = start(make_ensemble(start=False), clock)
     follower = ensemble.followers()[0]
+    # A node's first views do not count.
+    eventually(lambda: all(timeline(member)["lanes"] for member in ensemble), "they record")
     follower.kill()
     eventually(lambda: "has stopped" in str(timeline(ensemble.leader())), "it is missed")
     follower.start().wait_ready()

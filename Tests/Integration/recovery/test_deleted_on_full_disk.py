@@ -38,13 +38,15 @@ def fill(ensemble):
     for number, (path, value) in enumerate(VALUES.items()):
         ensemble[1].http.put(znode(path), value).expect(201)
         for member in ensemble.wait_equal() if number == 2 else []:
-            member.http.post("/v1/snapshots").expect(201)
+            eventually(lambda m=member: m.http.post("/v1/snapshots").status == 201, "a snapshot")
     ensemble.wait_equal()
 
 
 def check(ensemble):
     for member in ensemble.wait_ready():
-        assert {path: member.http.get(znode(path, raw=True)).body for path in VALUES} == VALUES
+        # A node that restarts by itself closes its connections.
+        with member.client() as http:
+            assert {path: http.get(znode(path, raw=True)).body for path in VALUES} == VALUES
 
 
 def delete(member, pattern):
