@@ -21,6 +21,11 @@ struct Advice: Equatable, Sendable, JSONWritable {
     }
 }
 
+extension ClusterMember {
+    /// Such a member gets no other advice, because much of that needs a restart.
+    fileprivate var hasLostFiles: Bool { alarms.contains(Alarm.filesLost.rawValue) }
+}
+
 extension ClusterView {
     /// The critical problems come first.
     var advice: [Advice] {
@@ -32,8 +37,12 @@ extension ClusterView {
 
     /// The findings that do no harm yet. Programs take any `advice` for a present problem.
     var notices: [Advice] {
-        remarks.map { $1.advice(for: $0) } + findings.filter { !$0.kind.isCritical }.map(\.advice)
-            + clientNotices.map { $0.advice(keyRetentionMs: keyRetentionMs) } + historyNotices
+        let ofSetUp =
+            remarks.map { $1.advice(for: $0) }
+            + findings.filter { !$0.kind.isCritical }.map(\.advice)
+        let ofClients = clientNotices.map { $0.advice(keyRetentionMs: keyRetentionMs) }
+        let rewriting: [PeerID?] = members.filter(\.hasLostFiles).map(\.id)
+        return (ofSetUp + ofClients + historyNotices).filter { !rewriting.contains($0.member) }
     }
 
     private var historyNotices: [Advice] {
@@ -98,7 +107,8 @@ extension ClusterView {
 
     private func advice(for member: ClusterMember) -> [Advice] {
         let node = "Node \(member.id)"
-        var found = member.alarms.compactMap(Alarm.init).map {
+        let alarms = member.hasLostFiles ? [.filesLost] : member.alarms.compactMap(Alarm.init)
+        var found = alarms.map {
             $0.advice(
                 node, isTreeFull: member.setUp?.isTreeFull == true,
                 isOnlyVoter: member.isVoter && hasOneVoter)
@@ -221,7 +231,7 @@ extension Alarm {
             case .filesLost:
                 (
                     true, "has left the ensemble, because its files were deleted while it ran.",
-                    "Do not restart it: its memory may have the only copy of the data. Make room on its disk. It then writes the data again, and comes back by itself. If this lasts, its log says why."
+                    "Do not restart it: its memory may have the only copy of the data. Make room on its disk, but leave its folders version-2 and aviary-new alone. It then writes the data again, and comes back by itself. If this lasts, its log says why."
                 )
             case .digestMismatch, .digestDiffers:
                 (
