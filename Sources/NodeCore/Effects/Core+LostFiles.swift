@@ -51,12 +51,12 @@ extension Core {
             tree: tree, tail: isWhole ? Array(known.log.logged(after: tree.lastApplied)) : nil,
             ends: known.log.ends.list, epochs: (storage.epochs.accepted, storage.epochs.current)
         )
-        rewrite(state, known, after: .zero)
+        rewrite(state, known, isFirstAttempt: true)
     }
 
-    private func rewrite(_ state: StateInMemory, _ known: PeerState, after pause: Duration) {
+    private func rewrite(_ state: StateInMemory, _ known: PeerState, isFirstAttempt: Bool) {
         let (directory, hasLines, now) = (storage.directory, settings.own == nil, wallClock)
-        storage.snapshots.queue.run(after: pause) { [threads] in
+        storage.snapshots.queue.run { [threads] in
             let result = Result { () throws(StorageError) in
                 try directory.rewrite(state, as: known.id, now: now) { new throws(StorageError) in
                     try new.setVoters(known.ensemble.voters)
@@ -73,8 +73,12 @@ extension Core {
                     core.logger.notice("this node has written its state again, and restarts")
                     return core.recoveryCoordinator.restartNow()
                 }
-                if pause == .zero || !error.mayPass { core.reportFailedRewriting(error) }
-                if error.mayPass { core.rewrite(state, known, after: .seconds(1)) }
+                if isFirstAttempt || !error.mayPass { core.reportFailedRewriting(error) }
+                guard error.mayPass else { return }
+                core.schedule(after: 1_000) { core in
+                    guard core.participation == .rewriting else { return }
+                    core.rewrite(state, known, isFirstAttempt: false)
+                }
             }
         }
     }

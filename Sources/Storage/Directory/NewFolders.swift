@@ -39,7 +39,7 @@ package struct NewFolders {
     /// Finishes or drops what an interrupted process has left. A start calls this before it looks at its
     /// data. Does nothing while another process uses the folders.
     ///
-    /// - Throws: `.disk`.
+    /// - Throws: `.disk`; `.layout` if the complete folders cannot take their place.
     package func recover() throws(StorageError) {
         guard try exist(), try !old.isInUse(), try !new.isInUse() else { return }
         guard try areComplete() else {
@@ -47,11 +47,17 @@ package struct NewFolders {
             if try hasLogsOfPresentData() { try swap(logs: true) }
             return try discard()
         }
-        guard try hasOtherData() else { return try swap() }
+        guard try hasOtherData() else {
+            do { return try swap() } catch { throw .layout("\(error). \(adviceIfStuck)") }
+        }
         let setAside = try unusedSetAside(for: Self.name, in: old.folders.dataDirectory)
         for root in [old.folders.logDirectory, old.folders.dataDirectory] {
             try setAside.take(Self.name, of: root)
         }
+    }
+
+    private var adviceIfStuck: String {
+        "The whole state is in \(new.folders.snapshots). If \(old.folders.snapshots) cannot be renamed, replace its files with those"
     }
 
     /// Sets the old folders aside, and gives the new ones their place. Each step can be repeated. Durable
@@ -98,9 +104,13 @@ package struct NewFolders {
         }
     }
 
-    /// Whether the old folder has got restored data, or those of another history.
+    /// Whether the old folder has got restored data, those of another history, or newer ones from a
+    /// release that does not know the new folders.
     private func hasOtherData() throws(StorageError) -> Bool {
         if try old.restored.exists() { return true }
+        let followed = try EpochFiles(on: disk, in: old.folders.snapshots).highestCurrent
+        let promised = try EpochFiles(on: disk, in: new.folders.snapshots).highestAccepted
+        if let followed, let promised, followed > promised { return true }
         guard let present = try identity(old, old.folders.snapshots) else { return false }
         return try present.history != identity(new, new.folders.snapshots)?.history
     }

@@ -2,6 +2,7 @@
 
 import contextlib
 import random
+import shutil
 import subprocess
 
 import pytest
@@ -69,7 +70,9 @@ def test_the_nodes_wait_for_room_and_come_back(on_small_disks, count, deleted):
         eventually(lambda m=member: "cannot be written again" in m.process.output(), "it tries")
         assert not (member.data / "set-aside").exists()
     status = aviary.run("status", "-e", f"127.0.0.1:{ensemble[1].seat.http}").stdout
-    assert "Do not restart" in status and "start the node again" not in status
+    assert "Do not restart" in status
+    for wrong in ("start the node again", "Delete znodes", "history.retention", "firewall"):
+        assert wrong not in status
     for disk in disks:
         disk.clear()
     check(ensemble)
@@ -103,3 +106,16 @@ def test_a_start_finishes_the_swap(make_ensemble, is_moved):
         next(node.data.glob("set-aside/*/version-2")).rename(node.data / "version-2")
     check(ensemble.start())
     assert not (node.data / "aviary-new").exists()
+
+
+def test_a_forgotten_new_folder_replaces_no_newer_data(make_ensemble, tmp_path):
+    """0.9 does not know the folder, and can run beside it for weeks."""
+    ensemble = make_ensemble(["aviary"], SETTINGS)
+    node = ensemble[1]
+    node.http.post("/v1/snapshots").expect(201)
+    node.stop()
+    shutil.copytree(node.data / "version-2", tmp_path / "aviary-new/version-2")
+    fill(ensemble.start().wait_ready())
+    node.stop()
+    shutil.move(tmp_path / "aviary-new", node.data)
+    check(ensemble.start())
