@@ -87,7 +87,7 @@ package struct Edit: PlannedChange {
     mutating func finish(within top: ZnodePath, guardsAll: Bool = false) throws(Problem) {
         if !guardsAll, basis.fits(write) { return }
         let single = guards
-        guardSubtree(top, insteadOf: single.filter { $0.isAtOrBelow(top) })
+        guardSubtree(top, insteadOf: single)
         guard basis.fits(write) else { throw tooLarge }
         var subtree = top
         for _ in 0..<Self.maxNarrowings where !guardsAll {
