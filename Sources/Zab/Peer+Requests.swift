@@ -14,7 +14,8 @@ extension Peer {
         _ request: ForwardedRequest, identities: [Identity]?
     ) -> Bool {
         guard isSynchronizedLearner else { return false }
-        state.stall.hasForwarded = true
+        // A read sends a SYNC, which commits nothing.
+        if request.code != .sync { state.stall.hasForwarded = true }
         state.perform(
             .sendToLeader(
                 QuorumPacket(

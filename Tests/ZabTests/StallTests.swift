@@ -15,7 +15,8 @@ import Testing
         for (index, step) in steps.enumerated() {
             if step == "c" { meter.end() }
             meter.measure(
-                delay: step == "x" ? 200 : nil, silenceLimit: 500, now: Int64(100 * index))
+                delay: step == "x" ? 200 : nil, awaitsCommit: true, silenceLimit: 500,
+                now: Int64(100 * index))
         }
         #expect(meter.length == length)
     }
@@ -28,7 +29,7 @@ import Testing
     ) {
         var meter = StallMeter()
         meter.follow(3, Timing(), now: 0)
-        meter.measure(delay: 200, silenceLimit: 500, now: 0)
+        meter.measure(delay: 200, awaitsCommit: true, silenceLimit: 500, now: 0)
         meter.follow(next, Timing(), now: time)
         #expect(meter.length == length)
     }

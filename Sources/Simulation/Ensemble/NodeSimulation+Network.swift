@@ -49,6 +49,8 @@ struct SimulatedNetwork {
     var loss: PacketLoss?
     /// The leader whose connections carry only one packet in 400 ms, in each direction.
     var trickling: PeerID?
+    /// Whether a voter has connected to that leader again while it was established.
+    var hasReturnedToTrickle: Bool = false
     /// Links on which the connections between leaders and learners deliver no data.
     var mute: Set<NetworkLink> = []
     /// Between regions, in milliseconds. These replace the random delays.
@@ -149,6 +151,9 @@ extension NodeSimulation {
     func dial(_ leader: PeerID, from learner: SimulatedNode) {
         let life = learner.life
         lastingFaults?.didReach(.dial, leader: self[leader], learner: learner)
+        if network.trickling == leader, learner.isVoter, self.leader?.id == leader {
+            network.hasReturnedToTrickle = true
+        }
         learner.links.dials += 1
         let dial = learner.links.dials
         let fail = {

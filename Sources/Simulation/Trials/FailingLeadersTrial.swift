@@ -16,7 +16,7 @@ struct FailingLeadersTrial {
     init(in environment: NodeSimulation) { self.environment = environment }
 
     func checkWrites(ledBy first: SimulatedNode) throws(PropertyViolation) {
-        switch Int.random(in: 0..<4, using: &environment.random) {
+        switch Int.random(in: 0..<5, using: &environment.random) {
         case 0:
             try resign(first)
         case 1:
@@ -24,6 +24,8 @@ struct FailingLeadersTrial {
         case 2:
             guard let next = try pauseLongerAndLonger(first), next !== first else { return }
             try freeze(next)
+        case 3:
+            return try stutter(first)
         default:
             var leader: SimulatedNode? = first
             for _ in 0..<7 {
@@ -66,6 +68,26 @@ struct FailingLeadersTrial {
         let epochs = environment.leaders.count
         try replace(leader, writingThrough: asked) { _ in
             if environment.leaders.count > epochs { environment.network.trickling = nil }
+        }
+        // In a larger ensemble, the word of the remaining followers may bring one back.
+        if environment.ensemble.voters.count == 3, environment.network.hasReturnedToTrickle {
+            throw PropertyViolation(
+                "a voter has left \(leader.id) with a quorum, and returns at once")
+        }
+    }
+
+    /// No fault: the leader is late every second, as with a quota of CPU time. Clients mostly read.
+    private func stutter(_ leader: SimulatedNode) throws(PropertyViolation) {
+        environment.addTrace("\(leader.id) stutters")
+        let (followers, epochs) = (environment.voters(beside: leader), environment.leaders.count)
+        for second in 1...12 {
+            leader.freeze(for: 150 + environment.randomDelay(100))
+            if second % 6 == 0 { environment.write(.putAnything, at: followers[0]) { _ in } }
+            for follower in followers { environment.readLinearizably(at: follower) }
+            try environment.run(for: 900)
+        }
+        guard environment.leader === leader, environment.leaders.count == epochs else {
+            throw PropertyViolation("\(leader.id) was replaced only because it stutters")
         }
     }
 

@@ -24,6 +24,7 @@ extension Leader {
         guard let limit = state.timing.silenceLimit,
             heartbeatClock?.takeDueHeartbeat(state.now) == true, let heartbeatClock
         else { return }
+        // The gaps of earlier leaders grow old while this server leads.
         state.heartbeatGaps.note(gap: 0, state.now)
         var silent: Set<LearnerConnection> = []
         let isTransferring = isTransferring

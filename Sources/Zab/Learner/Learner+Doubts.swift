@@ -34,8 +34,8 @@ extension Learner {
     private func isStalled(for limit: Milliseconds, _ state: PeerState) -> Bool {
         guard state.stall.length >= limit / 2 else { return false }
         if watch?.dissenters(state.now).isEmpty == false { return true }
-        return state.stall.length >= limit
-            && (state.stall.hasForwarded || state.log.hasUncommitted || statusPhase != .broadcast)
+        guard state.stall.length >= limit else { return false }
+        return state.stall.waitForCommit >= limit / 2
     }
 
     /// A stall begins only with missing heartbeats, because a transfer may rightly come in bursts.
@@ -47,8 +47,9 @@ extension Learner {
         let isLate = watch.silence >= missed || monitor?.unheardSince != nil
         let counts = isLate && (monitor != nil || state.stall.length > 0)
         state.stall.measure(
-            delay: counts ? max(missed, watch.silence) : nil, silenceLimit: silenceLimit,
-            now: state.now)
+            delay: counts ? max(missed, watch.silence) : nil,
+            awaitsCommit: state.log.hasUncommitted || statusPhase != .broadcast,
+            silenceLimit: silenceLimit, now: state.now)
     }
 
     mutating func checkLeaderWait(_ state: inout PeerState) throws(RoleEnded) {

@@ -10,6 +10,8 @@ import Jute
 struct StallMeter: Sendable {
     /// From the beginning of the first delay to the end of the last one, without this server's pauses.
     private(set) var length: Milliseconds = 0
+    /// For how long a commit has been due. Without one, an unsteady leader holds nobody up.
+    private(set) var waitForCommit: Milliseconds = 0
     /// Whether this server has forwarded a write since the last commit.
     var hasForwarded: Bool = false
     private var leader: PeerID?
@@ -20,6 +22,7 @@ struct StallMeter: Sendable {
     mutating func follow(_ next: PeerID, _ timing: Timing, now: Milliseconds) {
         if next == leader, length > 0, now - measuredAt < timing.syncPeriod {
             length += now - measuredAt
+            waitForCommit += now - measuredAt
         } else {
             end()
         }
@@ -28,19 +31,24 @@ struct StallMeter: Sendable {
 
     /// - Parameters:
     ///   - delay: For how long the leader has been late now; nil if it is not.
+    ///   - awaitsCommit: Whether a proposal or a synchronization is under way.
     ///   - silenceLimit: The stall ends if the leader is steady for twice this time.
     ///   - now: The time. A late call shows a pause of this server.
-    mutating func measure(delay: Milliseconds?, silenceLimit: Milliseconds, now: Milliseconds) {
-        steadyFor += min(now - measuredAt, silenceLimit / 2)
+    mutating func measure(
+        delay: Milliseconds?, awaitsCommit: Bool, silenceLimit: Milliseconds, now: Milliseconds
+    ) {
+        let step = min(now - measuredAt, silenceLimit / 2)
+        steadyFor += step
+        waitForCommit = awaitsCommit || hasForwarded ? waitForCommit + step : 0
         measuredAt = now
         if let delay {
             length = length == 0 ? delay : length + steadyFor
             steadyFor = 0
-        } else if steadyFor >= 2 * silenceLimit {
-            length = 0
+        } else if length > 0, steadyFor >= 2 * silenceLimit {
+            end()
         }
     }
 
     /// Called for each commit, and while the leader has announced a delay.
-    mutating func end() { (length, hasForwarded) = (0, false) }
+    mutating func end() { (length, waitForCommit, hasForwarded) = (0, 0, false) }
 }
