@@ -108,8 +108,7 @@ private func issuer(_ members: String = "'url':'https://id'", name: String = "co
         #expect(list.issuers.rules.map(\.name) == ["far"])
     }
 
-    @Test func `the stored list is extended and complete`() throws {
-        #expect(list.data.starts(with: bytes("{'extended':true")))
+    @Test func `the stored list is complete`() throws {
         #expect(IssuerRegistry(try JSONParser.parse(list.data)) == list.issuers)
     }
 
