@@ -97,8 +97,9 @@ struct HeartbeatGaps: Sendable {
 
     /// Called when there is a leader again, which may be this server. The time without one does not make
     /// a gap older. On a slow network, it would otherwise be forgotten before the next attempt.
-    mutating func resume(with next: PeerID, _ now: Milliseconds) {
-        if let leader { ofEarlierLeaders[leader] = longest }
+    /// With `inherits`, the last leader's gaps count for the next one, because their cause remains.
+    mutating func resume(with next: PeerID, inherits: Bool, _ now: Milliseconds) {
+        if let leader { ofEarlierLeaders[inherits ? next : leader] = longest }
         ofEarlierLeaders = ofEarlierLeaders.filter { $1.decayed(notedAt) > 0 }.mapValues {
             Gap(length: $0.length, seenAt: $0.seenAt + now - notedAt)
         }

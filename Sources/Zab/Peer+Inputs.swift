@@ -191,6 +191,10 @@ extension Peer {
         if belongs || notification.ensemble.map({ $0 == state.ensembleID }) == true {
             state.reachability.receive(notification, from: sender, now: state.now)
         }
+        // A former leader that returns after the election is behind too, but only once.
+        if belongs, isLooking, notification.state == .looking, notification.leader == sender {
+            state.stallTimeout.noteCandidate(sender, at: notification.zxid, floor: state.log.floor)
+        }
         if belongs, hasGivenUpLeading(sender, notification) {
             // The connection to a leader that has given up may never be answered. Meanwhile, the
             // next leader would wait for this server.

@@ -4,7 +4,8 @@ import Jute
 ///
 /// The limit is four times `silenceLimit`. It grows only if this server's own disk is slow too, or
 /// if new elections have not helped. It outlives roles, so that a slow ensemble gets a leader in
-/// the end. But once a leader works, the failures of others give it no extra time.
+/// the end. But once a leader works, the failures of others give it no extra time, unless it must send a
+/// whole state too.
 ///
 /// - Source: docs/internals/zab.md, "Doubts".
 struct StallTimeout: Sendable {
@@ -12,6 +13,8 @@ struct StallTimeout: Sendable {
     private var attemptsInARow: Int = 0
     /// How often this server has given up each leader at the limit, since that one or another was calm.
     private var attemptsByLeader: [PeerID: Int] = [:]
+    /// The voters that have shown in their last election with this server that they need a leader's whole state.
+    private var awaitingState: Set<PeerID> = []
     /// How long this server needed to save its last epoch.
     private var saveDuration: Milliseconds = 0
     /// Since when a leader works without delays; nil if none does.
@@ -19,6 +22,9 @@ struct StallTimeout: Sendable {
 
     /// `initLimit` and `syncLimit` apply long before this. It only prevents an overflow.
     private static let maxDoublings: Int = 10
+
+    /// Whether a transfer may have delayed the last leader, and would delay the next one too.
+    var expectsTransfer: Bool { !awaitingState.isEmpty }
 
     /// `awaitsSaves` tells whether `leader` may have to save an epoch first.
     func limit(for leader: PeerID, silenceLimit: Milliseconds, voters: Int, awaitsSaves: Bool)
@@ -38,7 +44,15 @@ struct StallTimeout: Sendable {
         calmSince = nil
     }
 
-    mutating func noteEstablishedLeader() { attemptsInARow = 0 }
+    /// `floor` is that of this server's `RecentLog`.
+    mutating func noteCandidate(_ voter: PeerID, at zxid: Zxid, floor: Zxid) {
+        awaitingState.remove(voter)
+        if zxid == .untrusted || zxid < floor { awaitingState.insert(voter) }
+    }
+
+    mutating func noteEstablishedLeader() {
+        if !expectsTransfer { attemptsInARow = 0 }
+    }
 
     mutating func noteSave(lasting duration: Milliseconds) {
         saveDuration = duration
@@ -52,7 +66,9 @@ struct StallTimeout: Sendable {
         guard let calmSince else { return }
         if now - calmSince >= timing.syncPeriod {
             self = StallTimeout()
-        } else if now - calmSince >= timing.finalizeWait, !attemptsByLeader.isEmpty {
+        } else if now - calmSince >= timing.finalizeWait, !expectsTransfer,
+            !attemptsByLeader.isEmpty
+        {
             attemptsByLeader = attemptsByLeader.filter { $0.key == leader }
         }
     }

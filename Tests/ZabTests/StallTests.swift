@@ -34,6 +34,21 @@ import Testing
         #expect(meter.length == length)
     }
 
+    @Test(
+        arguments: [(Zxid.untrusted, 8_000), (zxid(1, 4), 8_000), (zxid(1, 5), 2_000)]
+            as [(Zxid, Milliseconds)])
+    func `failed attempts add up while a voter needs the whole state`(
+        end: Zxid, limit: Milliseconds
+    ) {
+        var timeout = StallTimeout()
+        timeout.noteCandidate(3, at: end, floor: zxid(1, 5))
+        for leader: PeerID in [1, 2, 1] {
+            timeout.noteFailedAttempt(of: leader)
+            timeout.noteEstablishedLeader()
+        }
+        #expect(timeout.limit(for: 2, silenceLimit: 500, voters: 3, awaitsSaves: false) == limit)
+    }
+
     @Test func `failed attempts count for others only until a leader is established`() {
         var timeout = StallTimeout()
         func limits() -> [Milliseconds] {

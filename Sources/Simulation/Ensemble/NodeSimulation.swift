@@ -186,6 +186,9 @@ package final class NodeSimulation {
             try LossyLeaderTrial(in: self).checkWrites(ledBy: leader)
         case .failingLeaders:
             try checkFailingLeaders()
+        case .slowEnsembles:
+            guard let leader = try leader(afterCalm: 11_000) else { return }
+            try SlowEnsembleTrial(in: self, ledBy: leader).checkToleranceOfSlowness()
         case .deletedFiles:
             try DeletedFilesTrial(in: self).run()
         }

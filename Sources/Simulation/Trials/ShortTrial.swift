@@ -4,5 +4,6 @@ package enum ShortTrial: String, CaseIterable, Sendable {
     case regions
     case lossyLeaders = "lossy-leaders"
     case failingLeaders = "failing-leaders"
+    case slowEnsembles = "slow-ensembles"
     case deletedFiles = "deleted-files"
 }

@@ -349,7 +349,8 @@ struct Leader: Sendable {
         assert(phase == .synchronization(epoch), "broadcast follows the synchronization")
         phase = .broadcast(epoch)
         heartbeatClock = state.timing.silenceLimit.map { HeartbeatClock(limit: $0, now: state.now) }
-        state.heartbeatGaps.resume(with: state.id, state.now)
+        state.heartbeatGaps.resume(
+            with: state.id, inherits: state.stallTimeout.expectsTransfer, state.now)
         while state.log.hasUncommitted {
             state.deliverNext()
         }

@@ -44,7 +44,8 @@ extension Learner {
         // The heartbeats of a busy new leader can overtake UPTODATE.
         guard statusPhase == .broadcast else { return }
         guard let monitor else {
-            state.heartbeatGaps.resume(with: leader, state.now)
+            state.heartbeatGaps.resume(
+                with: leader, inherits: state.stallTimeout.expectsTransfer, state.now)
             monitor = Monitor(
                 heartbeatClock: HeartbeatClock(limit: heartbeat.limit, now: state.now),
                 limit: limit,
