@@ -236,13 +236,16 @@ def test_a_copy_names_the_state_of_its_busy_source(running, top):
             assert running.http.get(source).json == read(running, copy)
 
 
-@pytest.mark.parametrize(("old", "new"), [("/old", "/new"), ("/m/a/old", "/m/b/c/new")])
-def test_a_large_move_is_undone_beside_a_writer(running, top, old, new):
-    creations = [{"op": "create", "path": f"{old}/child-{n:05}"} for n in range(10_000)]
+@pytest.mark.parametrize(
+    ("old", "new", "busy"), [("/old", "/new", "/busy"), ("/m/a/old", "/m/b/c/new", "/m/busy")]
+)
+def test_a_large_move_is_undone_beside_a_writer(running, old, new, busy):
+    """With these names, a guard for each child does not fit into the transaction."""
+    creations = [{"op": "create", "path": f"{old}/child-{n:015}"} for n in range(10_000)]
     operations = [{"op": "create", "path": old, "parents": True}, *creations]
     running.http.post("/v1/transactions", {"operations": operations}).expect(200)
     moved = json.loads(succeeded(running.command("mv", old, new, "--json")))["zxid"]
-    with writing(running, f"{top}/elsewhere"):
+    with writing(running, busy):
         running.http.post("/v1/undo", {"zxid": moved}).expect(200)
     assert running.http.get(znode(old)).json["stat"]["numChildren"] == 10_000
     running.http.get(znode(new)).expect(404)
