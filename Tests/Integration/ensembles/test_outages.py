@@ -143,9 +143,9 @@ class TestLostPackets:
         """Each does so until it is replaced, or for 14 s. The next one begins when all are ready."""
         ensemble = start(3, is_managed)
         outages = []
-        for _ in range(15):
+        for episode in range(15):
             leader, others = ensemble.leader(), ensemble.followers()
-            with SteadyLoad(others) as load:
+            with SteadyLoad(others, base=f"/load{episode}") as load:
                 load.wait_for_writes()
                 began = time.monotonic()
                 gradual.lose_packets(ensemble.network, leader.id, random.randint(45, 50))

@@ -22,8 +22,8 @@ SESSION_TIMEOUT = 20
 class SteadyLoad(Load):
     """Two writers, each with up to 20 writes a second."""
 
-    def __init__(self, members, count=2):
-        super().__init__(members, count)
+    def __init__(self, members, count=2, base="/load"):
+        super().__init__(members, count, base)
         self._turns = {promises.folder: threading.Lock() for promises in self.promises}
 
     @contextlib.contextmanager
