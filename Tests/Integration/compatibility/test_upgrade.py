@@ -139,6 +139,7 @@ def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
         return [line["author"] for line in lines]
 
     assert authors(ensemble.leader()) == ["admin-token"] * 2
+    earlier = znode("/a", at=first, raw=True)
     # It reads them from its log, and then gets their history from the others.
     for lost in [[], ["version-2", "aviary-history"]]:
         ensemble.wait_equal()
@@ -146,5 +147,5 @@ def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
         for name in lost:
             shutil.rmtree(old.data / name)
         old.start().wait_ready()
-        eventually(lambda: old.http.get(znode("/a", at=first, raw=True)).text == "1", "it has the history")
+        eventually(lambda: old.http.get(earlier, **bearer(token)).text == "1", "it has the history")
         assert authors(old) == ["admin-token"] * 2
