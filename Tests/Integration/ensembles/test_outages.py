@@ -140,7 +140,7 @@ class TestLostPackets:
 
     @also_managed
     def test_one_leader_after_the_other_loses_half_of_them(self, start, is_managed):
-        """Each does so until it is replaced, or for 14 s. The next one begins when all are ready."""
+        """Each does so until it is replaced, or for 14 s. The next begins when all are ready."""
         ensemble = start(3, is_managed)
         outages = []
         for episode in range(15):

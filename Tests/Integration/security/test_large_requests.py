@@ -56,7 +56,6 @@ def test_a_large_request_gets_its_answer_or_a_quick_refusal(node, operation):
         seconds = node.process.cpu_seconds() - cpu
         is_failure = answer.status in (500, 503, 504)
         if growth > MAX_GROWTH or seconds > MAX_CPU_SECONDS or is_failure:
-            findings.append(
-                f"{request.target:.80} {body!s:.80}: {answer.status}, {growth // MIB} MiB, {seconds:.1f} s"
-            )
+            cost = f"{growth // MIB} MiB, {seconds:.1f} s"
+            findings.append(f"{request.target:.80} {body!s:.80}: {answer.status}, {cost}")
     assert not findings, "\n".join(findings)
