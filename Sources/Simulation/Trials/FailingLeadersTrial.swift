@@ -22,7 +22,9 @@ struct FailingLeadersTrial {
         case 1:
             try trickle(first)
         case 2:
-            guard let next = try pauseLongerAndLonger(first), next !== first else { return }
+            guard let next = try pauseLongerAndLonger(first),
+                environment.leaders.values.count(where: { $0 == next.id }) == 1
+            else { return }
             try freeze(next)
         case 3:
             return try stutter(first)
@@ -91,7 +93,7 @@ struct FailingLeadersTrial {
         }
     }
 
-    /// The leader has had no fault before, so its followers give it no extra time.
+    /// The leader has never led before, so its followers give it no extra time.
     private func freeze(_ leader: SimulatedNode) throws(PropertyViolation) {
         try environment.run(for: 500)
         environment.addTrace("\(leader.id) freezes")
