@@ -287,8 +287,9 @@ lint: ## Run the linters and the type checkers of all languages.
 	@scripts/require-swift
 	swift format lint --strict --parallel -r $(SOURCES)
 	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
-	if grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
-		Sources/{History,NodeCore,Replica,Zab,ClientProtocol}; then exit 1; fi
+	# grep ends with 1 only if it has read every folder, and found nothing.
+	grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
+		Sources/{History,NodeCore,Replica,Zab,ClientProtocol} && exit 1 || (($$? == 1))
 	scripts/lint
 	scripts/check-references
 
