@@ -165,6 +165,24 @@ assert not imported, imported
 """)
 
 
+def test_the_work_for_a_subscription_does_not_grow_with_the_others(run):
+    run("""
+import asyncio, sys
+from aviary import AsyncAviary
+async def calls_for_each(count):
+    calls = []
+    async with AsyncAviary(timeout=60) as client:
+        streams = [client.live(path) for _ in range(count)]
+        await asyncio.gather(*map(anext, streams))
+        sys.setprofile(lambda _, event, __: event == "call" and calls.append(1))
+        await asyncio.gather(*map(anext, streams), client.set(path + "/n", str(count)))
+        sys.setprofile(None)
+    return len(calls) / count
+few, many = (asyncio.run(calls_for_each(count)) for count in (10, 100))
+assert 0 < many < 1.5 * few, (few, many)
+""")
+
+
 def test_a_blocking_call_needs_no_thread(run):
     run("""
 import os
