@@ -5,8 +5,8 @@ from ._blocking import Aviary
 from ._client import AsyncAviary
 from ._config import AsyncConfig, Config
 from ._coordination import Lock
-from ._http import Response
 from ._registration import AsyncRegistration, Registration
+from ._response import Response
 from ._session import Session
 from ._values import ACLEntry, AviaryError, Document, Event, Operation, Stat, Written, Znode
 

@@ -18,11 +18,11 @@ from ._connection import Connection, Options, Request, Values, escape
 from ._coordination import Lock, hold
 from ._defaults import Decoder
 from ._follower import Follower
-from ._http import Response
 from ._idle_sessions import IdleSessions
 from ._json import keeping_numbers, loads
 from ._loop import Loop
 from ._registration import AsyncRegistration
+from ._response import Response
 from ._reusable import AsyncReusable
 from ._sender import Sender
 from ._session import Session, opened

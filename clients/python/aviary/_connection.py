@@ -12,12 +12,13 @@ from functools import lru_cache
 from typing import Any, Literal, NamedTuple, TypedDict, cast, get_args
 from urllib.parse import quote, urlsplit
 
-from ._http import MAX_UNANNOUNCED_BYTES, Response, exchange
+from ._http import MAX_UNANNOUNCED_BYTES, exchange
 from ._json import dumps
 from ._key import Key
 from ._loop import Loop
 from ._nodes import KnownNodes
 from ._pools import Pools
+from ._response import Response
 from ._socket_link import SocketLink
 from ._token import Token
 from ._token_function import GetToken

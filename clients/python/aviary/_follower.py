@@ -7,9 +7,9 @@ from typing import Any
 
 from ._cache import Cache, State, best_first
 from ._connection import Request, escape, log
-from ._http import Response
 from ._json import copied, is_same
 from ._reader import Reader, document_of
+from ._response import Response
 from ._sender import Sender, source_of
 from ._tasks import Lifetime
 from ._threads import in_thread

@@ -1,12 +1,12 @@
 """One exchange of HTTP/1.1 on a connection."""
 
-import json
 import time
 import zlib
 from typing import Any
 
 import httptools
 
+from ._response import Headers, Response
 from ._socket_link import SocketLink
 from ._waiting import SilenceError
 
@@ -15,39 +15,6 @@ from ._waiting import SilenceError
 MAX_UNANNOUNCED_BYTES = 1_000_000
 # Not every proxy answers that question.
 _CONTINUE_WAIT = 1
-
-
-class Headers(dict[str, str]):
-    """The case of a name does not matter. The names are kept in small letters."""
-
-    def __getitem__(self, name: str) -> str:
-        return dict.__getitem__(self, name.lower())
-
-    def __contains__(self, name: object) -> bool:
-        return isinstance(name, str) and dict.__contains__(self, name.lower())
-
-    def get(self, name: str, default: Any = None) -> Any:
-        return dict.get(self, name.lower(), default)
-
-
-class Response:
-    """A node's answer."""
-
-    def __init__(self, status_code: int, headers: Headers, content: bytes) -> None:
-        self.status_code = status_code
-        self.headers = headers
-        self.content = content
-        self._source: Any = None
-
-    def __repr__(self) -> str:
-        return f"<Response [{self.status_code}]>"
-
-    @property
-    def text(self) -> str:
-        return self.content.decode(errors="replace")
-
-    def json(self) -> Any:
-        return json.loads(self.content.decode())
 
 
 class _Parts:

@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 from ._connection import Request, Shortcut
-from ._http import Response
 from ._json import loads, patched
+from ._response import Response
 from ._sender import Sender, source_of
 from ._values import AviaryError, expecting, tag_of
 

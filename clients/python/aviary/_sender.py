@@ -11,8 +11,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from ._connection import Connection, Request, finite, log
-from ._http import Response
 from ._key import USUAL_RETENTION, Key
+from ._response import Response
 from ._slots import Slots
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause

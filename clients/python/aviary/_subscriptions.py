@@ -5,9 +5,9 @@ from collections.abc import AsyncGenerator
 from typing import Any
 
 from ._connection import Request
-from ._http import Response
 from ._json import copied
 from ._reader import Reader
+from ._response import Response
 from ._sender import Sender
 from ._tasks import cancel
 from ._values import Event, bytes_of, expecting

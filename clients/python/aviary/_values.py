@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 if TYPE_CHECKING:
-    from ._http import Response
+    from ._response import Response
 
 Outcome = Literal["not-applied", "applied", "unknown"]
 

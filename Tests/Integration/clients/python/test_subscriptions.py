@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from aviary import Aviary, AviaryError
 from aviary._connection import Connection
-from aviary._http import Headers, Response
 from aviary._json import copied, dumps, is_same, loads, patched
+from aviary._response import Headers, Response
 
 NODES = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 PATCHES = json.loads((Path(__file__).parents[1] / "patches.json").read_text())
