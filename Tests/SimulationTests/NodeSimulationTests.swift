@@ -18,7 +18,7 @@ import Testing
         194_779_643_897, 437_631_646_242, 540, 158_925_183_235, 453_404_053_298, 747_620_871_140,
         564_943_665_040, 272_763_839_323, 279_953_202_782, 568, 6_253, 6_635, 8_013,
         1_070_816_204_739, 1_070_816_205_047, 1_070_816_205_668, 764_356_123_256,
-        684_017_233_680,
+        684_017_233_680, 742_392_364_010, 788_544_634_698,
     ]
 
     @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes minutes"))
@@ -33,6 +33,18 @@ import Testing
         for outcome in try broken.get() {
             Issue.record("\(outcome.broken ?? ""); replay: make sim-replay SEED=\(outcome.seed)")
         }
+    }
+
+    /// One follower has left. Single commits still reach the other one, so it has no doubts, while the
+    /// writes that it forwards wait behind lost packets.
+    @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes a minute"))
+    func `a lossy leader that still commits holds up no follower's writes`() async throws {
+        let outcome = await onOwnThread {
+            Result { () throws(PropertyViolation) in try SeedRunner().run(788_544_637_575) }
+        }
+        let broken = try outcome.get().broken
+        withKnownIssue("docs/guides/guarantees.md names this case") { #expect(broken == nil) }
+        #expect(broken?.contains("loses packets") != false)
     }
 
     @Test(.enabled(if: getenv("AVIARY_TEST_MORE") != nil, "takes a minute"))
