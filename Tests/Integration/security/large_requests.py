@@ -126,11 +126,6 @@ def _rollbacks(site):
     yield {"path": BELOW_LONG, "to": site.before, "atomic": False, "dryRun": True}
 
 
-def _imports(address, site):
-    yield from at_each_path("dryRun&parents", bodies=_EXPORTS)(address, site)
-    yield from at_each_path("dryRun&prune&atomic=false", bodies=_EXPORTS[-1:])(address, site)
-
-
 def _deletions(address, site):
     yield from at_each_path("recursive")(address, site)
     for request in at_each_path("recursive&atomic=false")(address, site):
@@ -187,7 +182,9 @@ OPERATIONS = {
     "POST /v1/forget": with_bodies(lambda _: ({"path": p, "dryRun": True} for p in IN_BODY)),
     "PUT /v1/documents/{path}": at_each_path("dryRun", bodies=_DOCUMENTS),
     "PATCH /v1/documents/{path}": at_each_path("dryRun", bodies=_DOCUMENTS),
-    "PUT /v1/tree/{path}": _imports,
+    "PUT /v1/tree/{path}": at_each_path(
+        "dryRun&parents", "dryRun&parents&prune&atomic=false", bodies=_EXPORTS
+    ),
     "POST /v1/transactions": with_bodies(_operations("check", "delete", "create", parents=True)),
     "PUT /v1/znodes/{path}": at_each_path("parents", bodies=[LONG]),
     "POST /v1/znodes/{path}": at_each_path("parents&sequential&name=n"),
