@@ -13,7 +13,7 @@ struct StallTimeout: Sendable {
     private var attemptsInARow: Int = 0
     /// How often this server has given up each leader at the limit, since that one or another was calm.
     private var attemptsByLeader: [PeerID: Int] = [:]
-    /// The voters that have shown in their last election with this server that they need a leader's whole state.
+    /// The voters that need a leader's whole state, according to their votes in the last election.
     private var awaitingState: Set<PeerID> = []
     /// How long this server needed to save its last epoch.
     private var saveDuration: Milliseconds = 0

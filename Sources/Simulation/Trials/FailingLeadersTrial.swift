@@ -59,7 +59,7 @@ struct FailingLeadersTrial {
         }
     }
 
-    /// Nobody is silent for long, but writes wait behind more and more heartbeats, and so do the ends of
+    /// No link is silent for long, but writes wait behind more and more heartbeats, and so do the ends of
     /// connections. Only one follower has a client.
     private func trickle(_ leader: SimulatedNode) throws(PropertyViolation) {
         environment.addTrace("the packets of \(leader.id) trickle")

@@ -10,7 +10,7 @@ import Jute
 struct StallMeter: Sendable {
     /// From the beginning of the first delay to the end of the last one, without this server's pauses.
     private(set) var length: Milliseconds = 0
-    /// For how long a commit has been due. Without one, an unsteady leader holds nobody up.
+    /// For how long a commit has been due. While none is due, the leader's delays cost no write.
     private(set) var waitForCommit: Milliseconds = 0
     /// Whether this server has forwarded a write since the last commit.
     var hasForwarded: Bool = false
