@@ -289,7 +289,8 @@ lint: ## Run the linters and the type checkers of all languages.
 	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
 	# grep ends with 1 only if it has read every folder, and found nothing.
 	grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
-		Sources/{History,NodeCore,Replica,Zab,ClientProtocol} && exit 1 || (($$? == 1))
+		Sources/{Persistence/History,Member/NodeCore,Consensus/{Replica,Zab,ClientProtocol}} &&
+		exit 1 || (($$? == 1))
 	scripts/lint
 	scripts/check-references
 

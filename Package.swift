@@ -2,7 +2,7 @@
 import PackageDescription
 
 // The manifest is the architecture: a target may import only what it lists here, and the list
-// only ever points down. ARCHITECTURE.md explains the layers.
+// only ever points down. Sources/README.md lists the groups, and ARCHITECTURE.md explains them.
 
 /// Only CI sets this variable. A newer compiler's warning must not break a user's build.
 let failsOnWarnings: Bool = Context.environment["AVIARY_WARNINGS_AS_ERRORS"] == "1"
@@ -34,6 +34,58 @@ let arguments = Target.Dependency.product(
     name: "ArgumentParser", package: "swift-argument-parser")
 let heap = Target.Dependency.product(name: "HeapModule", package: "swift-collections")
 
+/// The folders of `Sources` and `Tests/Unit` that hold Swift, from the lowest layer to the highest.
+enum Group: String {
+    case base = "Base"
+    case consensus = "Consensus"
+    case persistence = "Persistence"
+    case network = "Network"
+    case rules = "Rules"
+    case member = "Member"
+    case api = "API"
+    case client = "Client"
+    case program = "Program"
+    case simulators = "Simulators"
+}
+
+extension Target {
+    static func library(
+        _ group: Group, _ name: String, uses: [Dependency] = [], exclude: [String] = [],
+        settings: [SwiftSetting] = strict, linkerSettings: [LinkerSetting]? = nil
+    ) -> Target {
+        .target(
+            name: name, dependencies: uses, path: "Sources/\(group.rawValue)/\(name)",
+            exclude: exclude, swiftSettings: settings, linkerSettings: linkerSettings)
+    }
+
+    static func executable(
+        _ group: Group, _ name: String, uses: [Dependency], settings: [SwiftSetting] = strict
+    ) -> Target {
+        .executableTarget(
+            name: name, dependencies: uses, path: "Sources/\(group.rawValue)/\(name)",
+            swiftSettings: settings)
+    }
+
+    static func shim(_ name: String, pkgConfig: String? = nil, apt: String? = nil) -> Target {
+        .systemLibrary(
+            name: name, path: "Sources/CShims/\(name)", pkgConfig: pkgConfig,
+            providers: apt.map { [.apt([$0])] })
+    }
+
+    static func tests(
+        _ group: Group, _ name: String, uses: [Dependency], exclude: [String] = []
+    ) -> Target {
+        .testTarget(
+            name: name, dependencies: uses, path: "Tests/Unit/\(group.rawValue)/\(name)",
+            exclude: exclude, swiftSettings: strict)
+    }
+
+    static func testSupport(_ name: String, uses: [Dependency]) -> Target {
+        .target(
+            name: name, dependencies: uses, path: "Tests/Support/\(name)", swiftSettings: strict)
+    }
+}
+
 let package = Package(
     name: "aviary",
     platforms: [.macOS(.v15)],
@@ -52,266 +104,259 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-atomics", .upToNextMinor(from: "1.3.0")),
     ],
     targets: [
-        // MARK: Pure: no clock, socket or thread.
+        // MARK: CShims. C libraries, and what Swift cannot say.
+
+        .shim("CCurl", apt: "libcurl4-openssl-dev"),
+        // Checksums and gzip, from Debian's libdeflate-dev.
+        .shim("CDeflate", pkgConfig: "libdeflate", apt: "libdeflate-dev"),
+        // Keeps libdispatch from ending the process when no file descriptor is free.
+        .target(
+            name: "CDispatchMonitor", path: "Sources/CShims/CDispatchMonitor",
+            linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=open"])]),
+        // MIT Kerberos, from Debian's libkrb5-dev.
+        .shim("CGSSAPI", apt: "libkrb5-dev"),
+        // GnuTLS, from Debian's libgnutls28-dev.
+        .shim("CGnuTLS", pkgConfig: "gnutls", apt: "libgnutls28-dev"),
+        // The allocator, from Debian's libjemalloc-dev.
+        .shim("CJemalloc", pkgConfig: "jemalloc", apt: "libjemalloc-dev"),
+        // Hash functions and Base64, from Debian's nettle-dev.
+        .shim("CNettle", pkgConfig: "nettle", apt: "nettle-dev"),
+        // Calls of the system that Swift cannot make.
+        .shim("CProcess"),
+        .shim("CSnappy", apt: "libsnappy-dev"),
+        // ZooKeeper's compressed snapshots. libdeflate cannot read a file piece by piece.
+        .shim("CZlib", apt: "zlib1g-dev"),
+        // libmicrohttpd, from Debian's libmicrohttpd-dev.
+        .systemLibrary(
+            name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
+            providers: [.apt(["libmicrohttpd-dev"])]),
+        // The contract in its machine-readable form, as bytes in the executable.
+        .target(name: "COpenAPI", path: "openapi", exclude: ["aviary.json", "aviary.yaml"]),
+
+        // MARK: CDashboard.
+
+        // The files of the dashboard, as bytes in the executable.
+        .target(name: "CDashboard", exclude: ["files"]),
+
+        // MARK: Base. Encodings that every layer uses.
 
         // ZooKeeper's records and encodings; checksums.
-        .target(
-            name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized,
+        .library(
+            .base, "Jute", uses: ["CDeflate", "CNettle"], settings: optimized,
             // With inlining across targets, several of them export the same specialized function.
             // test_symbols.py checks that there are no other duplicates.
             linkerSettings: [
                 .unsafeFlags(["-Xlinker", "-zmuldefs"], .when(configuration: .release))
             ]),
         // JSON and Base64, strict and fast.
-        .target(name: "JSON", dependencies: ["CNettle", "Jute"], swiftSettings: inlined),
+        .library(.base, "JSON", uses: ["CNettle", "Jute"], settings: inlined),
         // Text as people save and type it: encodings, lines, moments, durations, sizes.
-        .target(name: "Text", dependencies: ["Jute"], swiftSettings: strict),
+        .library(.base, "Text", uses: ["Jute"]),
+
+        // MARK: Consensus. Pure: no clock, socket or thread.
+
         // Consensus: elections, synchronization, broadcast.
-        .target(name: "Zab", dependencies: ["Jute", deque], swiftSettings: inlined),
+        .library(.consensus, "Zab", uses: ["Jute", deque], settings: inlined),
         // The state machine: znodes, sessions, digests; validation of requests.
-        .target(name: "ZnodeTree", dependencies: ["Jute"], swiftSettings: inlined),
+        .library(.consensus, "ZnodeTree", uses: ["Jute"], settings: inlined),
         // Drives protocol and state: requests in, transactions out. Knows no socket and no file.
-        .target(
-            name: "Replica", dependencies: ["JSON", "Jute", "Zab", "ZnodeTree", deque, heap],
-            swiftSettings: inlined),
-
+        .library(
+            .consensus, "Replica", uses: ["JSON", "Jute", "Zab", "ZnodeTree", deque, heap],
+            settings: inlined),
         // ZooKeeper's client protocol: packets, their order, watches, authentication.
-        .target(
-            name: "ClientProtocol",
-            dependencies: ["JSON", "Jute", "Replica", "Zab", "ZnodeTree", deque],
-            swiftSettings: strict),
+        .library(
+            .consensus, "ClientProtocol",
+            uses: ["JSON", "Jute", "Replica", "Zab", "ZnodeTree", deque]),
 
-        // MARK: Drivers: each knows one part of the world and none of the others.
+        // MARK: Persistence. The disk, which is an interface.
+
+        // The state on disk: log, snapshots, epochs, backups. The disk is an interface.
+        .library(
+            .persistence, "Storage",
+            uses: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", logging]),
+        // What each transaction has changed. It is given its queues and its clock.
+        .library(.persistence, "History", uses: ["Jute", "Storage", "ZnodeTree", deque, logging]),
+        // Examines and restores the data of a stopped node.
+        .library(
+            .persistence, "DataTools", uses: ["History", "Jute", "Storage", "Text", "ZnodeTree"]),
+
+        // MARK: Network. Drivers: each knows one part of the world.
 
         // Certificates and encrypted streams; the only target that touches GnuTLS.
-        .target(name: "TLS", dependencies: ["CGnuTLS", "Text"], swiftSettings: strict),
+        .library(.network, "TLS", uses: ["CGnuTLS", "Text"]),
         // The checks of a JSON Web Token.
-        .target(name: "JWT", dependencies: ["JSON", "TLS"], swiftSettings: strict),
-        // GnuTLS, from Debian's libgnutls28-dev.
-        .systemLibrary(
-            name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
+        .library(.network, "JWT", uses: ["JSON", "TLS"]),
         // SASL with Kerberos, for ZooKeeper's clients; the only target that touches GSSAPI.
-        .target(
-            name: "Kerberos", dependencies: ["CGSSAPI", "ClientProtocol"], swiftSettings: strict),
-        // MIT Kerberos, from Debian's libkrb5-dev.
-        .systemLibrary(name: "CGSSAPI", providers: [.apt(["libkrb5-dev"])]),
+        .library(.network, "Kerberos", uses: ["CGSSAPI", "ClientProtocol"]),
+        .library(.network, "LocalUsers", uses: ["CProcess"]),
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
-        .target(
-            name: "PeerTransport",
-            dependencies: [
-                "Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging,
-            ],
-            swiftSettings: strict),
-        // The state on disk: log, snapshots, epochs, backups. The disk is an interface.
-        .target(
-            name: "Storage",
-            dependencies: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", logging],
-            swiftSettings: strict),
-        // What each transaction has changed. It is given its queues and its clock.
-        .target(
-            name: "History", dependencies: ["Jute", "Storage", "ZnodeTree", deque, logging],
-            swiftSettings: strict),
-        // Examines and restores the data of a stopped node.
-        .target(
-            name: "DataTools", dependencies: ["History", "Jute", "Storage", "Text", "ZnodeTree"],
-            swiftSettings: strict),
-        // ZooKeeper's compressed snapshots. libdeflate cannot read a file piece by piece.
-        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CSnappy", providers: [.apt(["libsnappy-dev"])]),
-        // Checksums and gzip, from Debian's libdeflate-dev.
-        .systemLibrary(
-            name: "CDeflate", pkgConfig: "libdeflate", providers: [.apt(["libdeflate-dev"])]),
-        // Hash functions and Base64, from Debian's nettle-dev.
-        .systemLibrary(
-            name: "CNettle", pkgConfig: "nettle", providers: [.apt(["nettle-dev"])]),
-        // The allocator, from Debian's libjemalloc-dev.
-        .systemLibrary(
-            name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
-        // Calls of the system that Swift cannot make.
-        .systemLibrary(name: "CProcess"),
-        .target(name: "LocalUsers", dependencies: ["CProcess"], swiftSettings: strict),
-        // Keeps libdispatch from ending the process when no file descriptor is free.
-        .target(
-            name: "CDispatchMonitor", linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=open"])]),
-        // libmicrohttpd, from Debian's libmicrohttpd-dev.
-        .systemLibrary(
-            name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
-            providers: [.apt(["libmicrohttpd-dev"])]),
+        .library(
+            .network, "PeerTransport",
+            uses: ["Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging]),
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
-        .target(
-            name: "HTTPServer",
-            dependencies: ["CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
-            swiftSettings: inlined),
+        .library(
+            .network, "HTTPServer", uses: ["CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
+            settings: inlined),
 
-        // MARK: The public client. It imports nothing of the node.
-
-        // Retries, sessions, locks and typed requests, over any transport.
-        .target(name: "AviaryKit", swiftSettings: strict),
-        // The same with a transport. The executable has its own.
-        .target(
-            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], exclude: ["README.md"],
-            swiftSettings: strict),
-        .systemLibrary(name: "CCurl", providers: [.apt(["libcurl4-openssl-dev"])]),
-
-        // MARK: Rules of the HTTP interface. They import no node, no server and no NIO.
+        // MARK: Rules. The HTTP interface. They import no node and no NIO.
 
         // How refusals, entity tags and paths are spelled.
-        .target(
-            name: "APITypes", dependencies: ["CDeflate", "JSON", "Jute", "Replica", "Text"],
-            swiftSettings: strict),
+        .library(.rules, "APITypes", uses: ["CDeflate", "JSON", "Jute", "Replica", "Text"]),
         // Who may do what, and who may join.
-        .target(
-            name: "Access",
-            dependencies: [
-                "APITypes", "JSON", "JWT", "Jute", "Replica", "Text", "Zab", "ZnodeTree",
-            ], swiftSettings: strict),
+        .library(
+            .rules, "Access",
+            uses: ["APITypes", "JSON", "JWT", "Jute", "Replica", "Text", "Zab", "ZnodeTree"]),
         // How a subtree reads as a document, and which writes change it.
-        .target(
-            name: "Edits",
-            dependencies: [
+        .library(
+            .rules, "Edits",
+            uses: [
                 "APITypes", "Access", "History", "JSON", "Jute", "Replica", "Storage", "TLS",
                 "ZnodeTree",
-            ], swiftSettings: strict),
-        // Whether the ensemble is healthy, and what an operator should do.
-        .target(
-            name: "Monitoring",
-            dependencies: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab", "ZnodeTree"],
-            swiftSettings: strict),
+            ]),
 
-        // MARK: The program.
+        // MARK: Member. One member of an ensemble.
 
         // What one member decides. Production and simulation give it threads, clocks and sockets.
-        .target(
-            name: "NodeCore",
-            dependencies: [
+        .library(
+            .member, "NodeCore",
+            uses: [
                 "History", "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree", deque, logging,
-            ],
-            swiftSettings: strict),
+            ]),
+        // Whether the ensemble is healthy, and what an operator should do.
+        .library(
+            .member, "Monitoring",
+            uses: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab", "ZnodeTree"]),
         // One member: replica, disk and sockets on their threads; who waits for which changes.
-        .target(
-            name: "Node",
-            dependencies: [
+        .library(
+            .member, "Node",
+            uses: [
                 "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica",
-                "Storage",
-                "Zab", "ZnodeTree", logging, nioCore, nioPosix,
-            ],
-            swiftSettings: strict),
-
-        // Whole ensembles in virtual time, drawn from a seed, and the disks that they fill.
-        .target(
-            name: "Simulation",
-            dependencies: [
-                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
-                "NodeCore",
-                heap,
-                logging,
-            ],
-            swiftSettings: strict),
-        // The calls of the Swift client in virtual time, against a model of the nodes.
-        .target(
-            name: "CallSimulation", dependencies: ["AviaryKit", "Simulation"], swiftSettings: strict
-        ),
-        // Runs the simulation for many seeds.
-        .executableTarget(
-            name: "Simulate", dependencies: ["CallSimulation", "Simulation", arguments],
-            swiftSettings: strict),
-        // The contract in its machine-readable form, as bytes in the executable.
-        .target(name: "COpenAPI", path: "openapi", exclude: ["aviary.json", "aviary.yaml"]),
-        // The files of the dashboard, as bytes in the executable.
-        .target(name: "CDashboard", exclude: ["files"]),
-        // The HTTP contract: resources, conditions, problems.
-        .target(
-            name: "Gateway",
-            dependencies: [
-                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
-                "JSON",
-                "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport",
-                "Replica",
-                "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
-            ],
-            swiftSettings: strict),
+                "Storage", "Zab", "ZnodeTree", logging, nioCore, nioPosix,
+            ]),
         // The sockets of ZooKeeper's clients, and the four-letter words.
-        .target(
-            name: "ClientPort",
-            dependencies: [
-                "Access",
-                "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Storage",
-                "TLS", "Zab", "ZnodeTree", logging, nioCore,
-            ],
-            swiftSettings: strict),
+        .library(
+            .member, "ClientPort",
+            uses: [
+                "Access", "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport", "Replica",
+                "Storage", "TLS", "Zab", "ZnodeTree", logging, nioCore,
+            ]),
+
+        // MARK: API. How a request is answered.
+
+        // The HTTP contract: resources, conditions, problems.
+        .library(
+            .api, "Gateway",
+            uses: [
+                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
+                "JSON", "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore",
+                "PeerTransport", "Replica", "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
+            ]),
+
+        // MARK: Client. It imports nothing of the node.
+
+        // Retries, sessions, locks and typed requests, over any transport.
+        .library(.client, "AviaryKit"),
+        // The same with a transport. The executable has its own.
+        .library(.client, "AviaryClient", uses: ["AviaryKit", "CCurl"], exclude: ["README.md"]),
+
+        // MARK: Program. The executable and its commands.
+
         // The commands that talk to an ensemble over HTTP.
-        .target(
-            name: "Commands",
-            dependencies: [
+        .library(
+            .program, "Commands",
+            uses: [
                 "AviaryKit", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute",
-                "PeerTransport",
-                "Storage", "TLS", "Text", arguments, "Yams",
+                "PeerTransport", "Storage", "TLS", "Text", arguments, "Yams",
                 .product(name: "Mustache", package: "swift-mustache"), nioCore, nioHTTP1, nioPosix,
-            ],
-            swiftSettings: strict),
+            ]),
         // Lets local programs use the user's login over plain HTTP.
-        .target(
-            name: "Proxy",
-            dependencies: [
+        .library(
+            .program, "Proxy",
+            uses: [
                 "APITypes", "AviaryKit", "Commands", "Gateway", "HTTPServer", "JSON", "Jute", "TLS",
-                "Text",
-                arguments,
-            ], swiftSettings: strict),
+                "Text", arguments,
+            ]),
         // What the operator has configured.
-        .target(
-            name: "Settings",
-            dependencies: [
-                "Access", "ClientProtocol", "Gateway", "Jute", "Kerberos", "Monitoring",
-                "Node", "NodeCore", "Storage", "TLS", "Text", "Zab", logging,
-            ], swiftSettings: unoptimized),
+        .library(
+            .program, "Settings",
+            uses: [
+                "Access", "ClientProtocol", "Gateway", "Jute", "Kerberos", "Monitoring", "Node",
+                "NodeCore", "Storage", "TLS", "Text", "Zab", logging,
+            ], settings: unoptimized),
         // How a machine becomes a member.
-        .target(
-            name: "SetUp",
-            dependencies: [
+        .library(
+            .program, "SetUp",
+            uses: [
                 "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools", "Gateway",
-                "HTTPServer",
-                "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings", "Storage",
-                "TLS", "Text",
-                "Zab", "ZnodeTree", arguments, logging,
-            ], swiftSettings: unoptimized),
+                "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings",
+                "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
+            ], settings: unoptimized),
         // The program, which runs a member.
-        .executableTarget(
-            name: "aviary",
-            dependencies: [
+        .executable(
+            .program, "aviary",
+            uses: [
                 "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
                 "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits",
-                "Gateway",
-                "HTTPServer", "History", "JSON", "Jute", "Monitoring", "Node", "NodeCore",
-                "PeerTransport",
-                "Proxy", "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab",
-                "ZnodeTree",
-                arguments, logging,
-            ],
-            swiftSettings: unoptimized),
+                "Gateway", "HTTPServer", "History", "JSON", "Jute", "Monitoring", "Node",
+                "NodeCore", "PeerTransport", "Proxy", "Replica", "SetUp", "Settings", "Storage",
+                "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
+            ], settings: unoptimized),
+
+        // MARK: Simulators. Virtual time, and faults drawn from a seed.
+
+        // Whole ensembles in virtual time, drawn from a seed, and the disks that they fill.
+        .library(
+            .simulators, "Simulation",
+            uses: [
+                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
+                "NodeCore", heap, logging,
+            ]),
+        // The calls of the Swift client in virtual time, against a model of the nodes.
+        .library(.simulators, "CallSimulation", uses: ["AviaryKit", "Simulation"]),
+        // Runs the simulation for many seeds.
+        .executable(.simulators, "Simulate", uses: ["CallSimulation", "Simulation", arguments]),
+
+        // MARK: Benchmarks.
 
         // Memory and time of a million znodes.
         .executableTarget(
             name: "TreeBench", dependencies: ["CJemalloc", "Jute", "ZnodeTree"],
             path: "Benchmarks/programs/TreeBench", swiftSettings: strict),
-
         // Puts load on HTTP and ZooKeeper servers alike.
         .executableTarget(
             name: "Load", dependencies: ["CLinux", arguments], path: "Benchmarks/programs/Load",
             swiftSettings: strict),
         .systemLibrary(name: "CLinux", path: "Benchmarks/programs/CLinux"),
-
         // Times the calls of the Swift client.
         .executableTarget(
             name: "SwiftLoad", dependencies: ["AviaryClient"],
             path: "Benchmarks/programs/SwiftLoad",
             swiftSettings: strict),
-
         // What the machine itself takes for an answer, a sync and a round trip.
         .executableTarget(
             name: "Floor", dependencies: ["CMicroHTTPD"], path: "Benchmarks/programs/Floor"),
 
-        // MARK: Tests.
+        // MARK: What tests share, and programs that test.
 
+        // What the tests of several targets share. It needs no node.
+        .testSupport("TestSupport", uses: ["APITypes", "JSON", "Simulation"]),
+        // For tests of the gateway: a single node, without a socket.
+        .testSupport(
+            "GatewayTesting",
+            uses: [
+                "Access", "Gateway", "HTTPServer", "Jute", "Node", "NodeCore", "Replica", "Storage",
+                "Zab", "ZnodeTree", logging,
+            ]),
+        // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
+        .testSupport(
+            "ClientTesting", uses: ["ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"]),
+        // For tests with certificates.
+        .testSupport("TLSTesting", uses: ["TLS"]),
+        // Runs one row of the clients' contract with the Swift client.
+        .executableTarget(
+            name: "ContractDriver", dependencies: ["AviaryClient"],
+            path: "Tests/Support/ContractDriver",
+            swiftSettings: strict),
         // Random requests and damaged bytes, until something traps.
         .executableTarget(
             name: "Fuzz",
@@ -324,154 +369,103 @@ let package = Package(
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
-        // Runs one row of the clients' contract with the Swift client.
-        .executableTarget(
-            name: "ContractDriver", dependencies: ["AviaryClient"], path: "Tests/ContractDriver",
-            swiftSettings: strict),
+        // MARK: Unit tests, in the groups of their targets.
 
-        // For tests of the gateway: a single node, without a socket.
-        .target(
-            name: "GatewayTesting",
-            dependencies: [
-                "Access", "Gateway", "HTTPServer", "Jute", "Node", "NodeCore", "Replica", "Storage",
-                "Zab", "ZnodeTree", logging,
-            ],
-            path: "Tests/GatewayTesting",
-            swiftSettings: strict),
-        // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
-        .target(
-            name: "ClientTesting",
-            dependencies: ["ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"],
-            path: "Tests/ClientTesting", swiftSettings: strict),
-        .testTarget(
-            name: "ClientProtocolTests",
-            dependencies: ["ClientProtocol", "ClientTesting", "Jute", "Replica", "ZnodeTree"],
-            swiftSettings: strict),
-        // What the tests of several targets share. It needs no node.
-        .target(
-            name: "TestSupport", dependencies: ["APITypes", "JSON", "Simulation"],
-            path: "Tests/TestSupport", swiftSettings: strict),
-        .testTarget(
-            name: "APITypesTests",
-            dependencies: ["APITypes", "JSON", "Jute", "Replica", "Storage", "TestSupport"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "AccessTests",
-            dependencies: [
+        .tests(.base, "JuteTests", uses: ["Jute"]),
+        .tests(.base, "TextTests", uses: ["Jute", "Text"]),
+        .tests(.consensus, "ZabTests", uses: ["Jute", "Zab"]),
+        .tests(.consensus, "ZnodeTreeTests", uses: ["Jute", "ZnodeTree"]),
+        .tests(.consensus, "ReplicaTests", uses: ["Jute", "Replica", "Zab", "ZnodeTree"]),
+        .tests(
+            .consensus, "ClientProtocolTests",
+            uses: ["ClientProtocol", "ClientTesting", "Jute", "Replica", "ZnodeTree"]),
+        .tests(
+            .persistence, "StorageTests",
+            uses: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree", logging]),
+        .tests(
+            .persistence, "HistoryTests",
+            uses: ["History", "Jute", "Node", "Simulation", "Storage", "ZnodeTree", logging]),
+        .tests(
+            .persistence, "DataToolsTests",
+            uses: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree"]),
+        .tests(.network, "TLSTests", uses: ["TLS", "TLSTesting"]),
+        .tests(.network, "JWTTests", uses: ["JSON", "JWT", "TLSTesting"]),
+        .tests(
+            .network, "PeerTransportTests",
+            uses: ["HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix, logging]),
+        .tests(
+            .network, "HTTPServerTests",
+            uses: ["LocalUsers", "HTTPServer", "Simulation", "TLS", "TLSTesting"]),
+        .tests(
+            .rules, "APITypesTests",
+            uses: ["APITypes", "JSON", "Jute", "Replica", "Storage", "TestSupport"]),
+        .tests(
+            .rules, "AccessTests",
+            uses: [
                 "APITypes", "Access", "Edits", "JSON", "JWT", "Jute", "Replica", "TLSTesting",
                 "TestSupport", "Zab", "ZnodeTree",
-            ], swiftSettings: strict),
-        .testTarget(
-            name: "EditsTests",
-            dependencies: [
+            ]),
+        .tests(
+            .rules, "EditsTests",
+            uses: [
                 "APITypes", "Access", "Edits", "History", "JSON", "Jute", "Replica", "Simulation",
-                "Storage",
-                "TestSupport", "ZnodeTree",
-            ], swiftSettings: strict),
-        .testTarget(
-            name: "MonitoringTests",
-            dependencies: [
+                "Storage", "TestSupport", "ZnodeTree",
+            ]),
+        .tests(
+            .member, "NodeCoreTests",
+            uses: [
+                "DataTools", "History", "Jute", "Node", "NodeCore", "Replica", "Simulation",
+                "Storage", "Zab", "ZnodeTree", logging,
+            ]),
+        .tests(
+            .member, "MonitoringTests",
+            uses: [
                 "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore",
                 "Simulation", "Zab", "ZnodeTree",
-            ],
-            swiftSettings: strict),
-        // For tests with certificates.
-        .target(
-            name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting",
-            swiftSettings: strict),
-        .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
-        .testTarget(
-            name: "AviaryKitTests", dependencies: ["AviaryKit", "CallSimulation"],
-            exclude: ["Traces"], swiftSettings: strict),
-        .testTarget(
-            name: "JWTTests", dependencies: ["JSON", "JWT", "TLSTesting"], swiftSettings: strict),
-        .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
-        .testTarget(
-            name: "CommandsTests",
-            dependencies: ["AviaryKit", "Commands", "JSON", "Jute", "Simulation", arguments],
-            swiftSettings: strict),
-        .testTarget(
-            name: "ProxyTests",
-            dependencies: [
-                "APITypes", "AviaryKit", "Gateway", "GatewayTesting", "HTTPServer", "Jute", "Proxy",
-            ],
-            swiftSettings: strict),
-        .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
-        .testTarget(
-            name: "ZnodeTreeTests", dependencies: ["Jute", "ZnodeTree"], swiftSettings: strict),
-        .testTarget(name: "ZabTests", dependencies: ["Jute", "Zab"], swiftSettings: strict),
-        .testTarget(
-            name: "ReplicaTests", dependencies: ["Jute", "Replica", "Zab", "ZnodeTree"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "StorageTests",
-            dependencies: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree", logging],
-            swiftSettings: strict),
-        .testTarget(
-            name: "HistoryTests",
-            dependencies: [
-                "History", "Jute", "Node", "Simulation", "Storage", "ZnodeTree", logging,
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "DataToolsTests",
-            dependencies: ["DataTools", "Jute", "Simulation", "Storage", "ZnodeTree"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "GatewayTests",
-            dependencies: [
-                "APITypes", "Access", "COpenAPI", "Edits", "Gateway", "GatewayTesting",
-                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore",
-                "Replica",
-                "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "SimulationTests", dependencies: ["Simulation"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "NodeCoreTests",
-            dependencies: [
-                "DataTools", "History", "Jute", "Node", "NodeCore", "Replica", "Simulation",
-                "Storage", "Zab", "ZnodeTree",
-                logging,
-            ], swiftSettings: strict),
-        .testTarget(
-            name: "NodeTests",
-            dependencies: [
+            ]),
+        .tests(
+            .member, "NodeTests",
+            uses: [
                 "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Storage", "Zab",
                 "ZnodeTree", logging, nioCore, nioPosix,
-            ],
-            swiftSettings: strict),
-        .testTarget(
-            name: "PeerTransportTests",
-            dependencies: ["HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix, logging],
-            swiftSettings: strict),
-        .testTarget(
-            name: "HTTPServerTests",
-            dependencies: ["LocalUsers", "HTTPServer", "Simulation", "TLS", "TLSTesting"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "SettingsTests",
-            dependencies: [
+            ]),
+        .tests(
+            .api, "GatewayTests",
+            uses: [
+                "APITypes", "Access", "COpenAPI", "Edits", "Gateway", "GatewayTesting",
+                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore",
+                "Replica", "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree",
+                logging,
+            ]),
+        .tests(
+            .client, "AviaryKitTests", uses: ["AviaryKit", "CallSimulation"], exclude: ["Traces"]),
+        .tests(
+            .program, "CommandsTests",
+            uses: ["AviaryKit", "Commands", "JSON", "Jute", "Simulation", arguments]),
+        .tests(
+            .program, "ProxyTests",
+            uses: [
+                "APITypes", "AviaryKit", "Gateway", "GatewayTesting", "HTTPServer", "Jute", "Proxy",
+            ]),
+        .tests(
+            .program, "SettingsTests",
+            uses: [
                 "Access", "Gateway", "Jute", "Node", "NodeCore", "Settings", "Simulation",
                 "Storage", "TestSupport", "Text", "Zab",
-            ], swiftSettings: strict),
-        .testTarget(
-            name: "SetUpTests",
-            dependencies: [
+            ]),
+        .tests(
+            .program, "SetUpTests",
+            uses: [
                 "Access", "DataTools", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation",
-                "Storage", "TLS",
-                "TestSupport", "Text", "Zab", "ZnodeTree", logging,
-            ], swiftSettings: strict),
-        .testTarget(
-            name: "MemberTests",
-            dependencies: ["Access", "Gateway", "SetUp", "Settings", "TestSupport", "aviary"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "LocalEnsembleTests",
-            dependencies: ["Commands", "Jute", "Settings", "Zab", "aviary", arguments],
-            swiftSettings: strict),
+                "Storage", "TLS", "TestSupport", "Text", "Zab", "ZnodeTree", logging,
+            ]),
+        .tests(
+            .program, "MemberTests",
+            uses: ["Access", "Gateway", "SetUp", "Settings", "TestSupport", "aviary"]),
+        .tests(
+            .program, "LocalEnsembleTests",
+            uses: ["Commands", "Jute", "Settings", "Zab", "aviary", arguments]),
+        .tests(.simulators, "SimulationTests", uses: ["Simulation"]),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -126,8 +126,8 @@ static const unsigned char manual_md[] = {
 #embed "../../clients/javascript/README.md" suffix(,)
 '\f','c','l','i','e','n','t','s','/','p','y','t','h','o','n','/','R','E','A','D','M','E','.','m','d','\n',
 #embed "../../clients/python/README.md" suffix(,)
-'\f','S','o','u','r','c','e','s','/','A','v','i','a','r','y','C','l','i','e','n','t','/','R','E','A','D','M','E','.','m','d','\n',
-#embed "../../Sources/AviaryClient/README.md" suffix(,)
+'\f','S','o','u','r','c','e','s','/','C','l','i','e','n','t','/','A','v','i','a','r','y','C','l','i','e','n','t','/','R','E','A','D','M','E','.','m','d','\n',
+#embed "../../Sources/Client/AviaryClient/README.md" suffix(,)
 '\f','C','H','A','N','G','E','L','O','G','.','m','d','\n',
 #embed "../../CHANGELOG.md" suffix(,)
 };

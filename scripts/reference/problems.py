@@ -13,7 +13,7 @@ _DECLARATION = re.compile(
 
 def codes() -> str:
     """A table of all codes, sorted by status."""
-    source = (ROOT / "Sources/APITypes/ProblemCode.swift").read_text(encoding="utf-8")
+    source = (ROOT / "Sources/Rules/APITypes/ProblemCode.swift").read_text(encoding="utf-8")
     rows = [
         [
             match["status"],

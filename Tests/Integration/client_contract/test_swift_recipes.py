@@ -1,4 +1,4 @@
-"""The Swift client's recipes on a real node. See Tests/ContractDriver/Recipes.swift."""
+"""The Swift client's recipes on a real node. See Tests/Support/ContractDriver/Recipes.swift."""
 
 import subprocess
 

@@ -82,7 +82,8 @@ def swift(checkout):
     tool = Path(info["paths"]["runtimeResourcePath"]).parents[1] / "bin/swift-symbolgraph-extract"
     with tempfile.TemporaryDirectory() as folder:
         options = ["-target", info["target"]["triple"], "-skip-synthesized-members"]
-        options += ["-I", checkout / ".build/debug/Modules", "-I", checkout / "Sources/CCurl"]
+        options += ["-I", checkout / ".build/debug/Modules"]
+        options += ["-I", checkout / "Sources/CShims/CCurl"]
         options += ["-module-cache-path", checkout / ".build/debug/ModuleCache"]
         for module in ("AviaryKit", "AviaryClient"):
             command = [tool, "-module-name", module, "-output-dir", folder, *options]

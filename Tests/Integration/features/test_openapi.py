@@ -135,7 +135,7 @@ def test_an_operation_lists_the_refusal_of_what_it_takes(contract, cause, status
 
 
 def test_every_code_of_a_problem_is_listed_and_explained(contract, http):
-    source = (ROOT / "Sources/APITypes/ProblemCode.swift").read_text()
+    source = (ROOT / "Sources/Rules/APITypes/ProblemCode.swift").read_text()
     codes = re.findall(r'static let \w+(?:: ProblemCode)? = ProblemCode\(\s*"([^"]+)"', source)
     listed = contract.document["components"]["schemas"]["ProblemCode"]["enum"]
     assert listed == codes

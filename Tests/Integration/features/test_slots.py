@@ -1,4 +1,4 @@
-"""Slots under both kinds of leader. Tests/GatewayTests/SlotTests.swift has their other rules."""
+"""Slots under both kinds of leader. SlotTests.swift has their other rules."""
 
 from urllib.parse import quote
 

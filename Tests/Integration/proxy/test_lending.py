@@ -1,4 +1,4 @@
-"""Who gets the login. The table of the rule is in Tests/ProxyTests."""
+"""Who gets the login. The table of the rule is in Tests/Unit/Program/ProxyTests."""
 
 import json
 import os

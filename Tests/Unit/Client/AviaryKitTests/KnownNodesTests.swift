@@ -26,7 +26,7 @@ import Testing
 
     static func cases() throws -> [Case] {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appending(path: "../Integration/client_contract/known_nodes.json")
+            .appending(path: "../../../Integration/client_contract/known_nodes.json")
         return try JSONDecoder().decode([Case].self, from: Data(contentsOf: file))
     }
 
