@@ -4,7 +4,7 @@ import Node
 import NodeCore
 import Storage
 
-/// The resources of one node. Each gets what it needs; `Resource.all` says which one answers what.
+/// The resources of one node. Each gets what it needs; `handler(for:)` says which one answers what.
 struct Handlers: Sendable {
     let znodeReads: ZnodeReads
     let znodeWrites: ZnodeWrites
@@ -77,7 +77,7 @@ struct Handlers: Sendable {
         forgetting = ForgetResource(node: node, members: members, runner: runner)
         acls = ACLResource(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)
-        outcomes = OutcomesResource(node: node, members: members)
+        outcomes = responder.outcomes
         quotas = QuotasResource(node: node, freshness: freshness, runner: runner)
         sessions = SessionsResource(
             node: node, context: context, freshness: freshness, runner: runner)

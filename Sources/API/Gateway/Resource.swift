@@ -76,23 +76,18 @@ package final class Resource: Sendable {
 
 extension Resource {
     package final class Operation: Sendable {
-        /// Returns the answer to a request, or its next step.
-        typealias Run = @Sendable (Call) throws(Problem) -> Reply
-        /// Picks the method of a resource. A gateway calls this once.
-        typealias Handler = @Sendable (Handlers) -> Run
-
         package let method: HTTPMethod
-        let run: Handler
+        package let name: Name
         /// The names of the query parameters that the operation accepts, besides `timeout`.
         package let parameters: [String]
         let traits: Traits
         fileprivate let allParameters: [String]
 
         private init(
-            method: HTTPMethod, run: @escaping Handler, parameters: [String], traits: Traits
+            method: HTTPMethod, name: Name, parameters: [String], traits: Traits
         ) {
             self.method = method
-            self.run = run
+            self.name = name
             self.parameters = parameters
             self.traits = traits
             allParameters = parameters + ["timeout"]
@@ -114,24 +109,24 @@ extension Resource {
         }
 
         static func get(
-            _ run: @escaping Handler, parameters: [String] = [], traits: Traits = []
-        ) -> Self { Self(method: .get, run: run, parameters: parameters, traits: traits) }
+            _ name: Name, parameters: [String] = [], traits: Traits = []
+        ) -> Self { Self(method: .get, name: name, parameters: parameters, traits: traits) }
 
         static func put(
-            _ run: @escaping Handler, parameters: [String] = [], traits: Traits = []
-        ) -> Self { Self(method: .put, run: run, parameters: parameters, traits: traits) }
+            _ name: Name, parameters: [String] = [], traits: Traits = []
+        ) -> Self { Self(method: .put, name: name, parameters: parameters, traits: traits) }
 
         static func post(
-            _ run: @escaping Handler, parameters: [String] = [], traits: Traits = []
-        ) -> Self { Self(method: .post, run: run, parameters: parameters, traits: traits) }
+            _ name: Name, parameters: [String] = [], traits: Traits = []
+        ) -> Self { Self(method: .post, name: name, parameters: parameters, traits: traits) }
 
         static func patch(
-            _ run: @escaping Handler, parameters: [String] = [], traits: Traits = []
-        ) -> Self { Self(method: .patch, run: run, parameters: parameters, traits: traits) }
+            _ name: Name, parameters: [String] = [], traits: Traits = []
+        ) -> Self { Self(method: .patch, name: name, parameters: parameters, traits: traits) }
 
         static func delete(
-            _ run: @escaping Handler, parameters: [String] = [], traits: Traits = []
-        ) -> Self { Self(method: .delete, run: run, parameters: parameters, traits: traits) }
+            _ name: Name, parameters: [String] = [], traits: Traits = []
+        ) -> Self { Self(method: .delete, name: name, parameters: parameters, traits: traits) }
     }
 
     struct Traits: OptionSet {

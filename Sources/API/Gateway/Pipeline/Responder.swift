@@ -51,7 +51,7 @@ final class Responder: Sendable {
     private let context: GatewayContext
     private let gate: OriginCheck
     private let freshness: Freshness
-    private let outcomes: OutcomesResource
+    let outcomes: OutcomesResource
     private let compressedWaits = InlineWorkBudget()
 
     init(

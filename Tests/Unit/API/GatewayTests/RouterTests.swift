@@ -51,6 +51,21 @@ import Testing
         #expect(Set(labels).count == labels.count)
     }
 
+    @Test func `each name has one operation, and is its operationId`() throws {
+        let names = Resource.all.flatMap { $0.operations.map(\.name) }
+        #expect(names == Resource.Operation.Name.allCases)
+        let paths = try OpenAPIDocument().root["paths"]
+        // One route is for members only.
+        for resource in Resource.all where resource.address != "/v1/peer/history" {
+            for operation in resource.operations {
+                let path =
+                    resource.address + (operation.traits.contains(.onEntry) ? "/{token}" : "")
+                let described = paths?[path]?[operation.method.rawValue.lowercased()]
+                #expect(described?["operationId"]?.string == "\(operation.name)")
+            }
+        }
+    }
+
     @Test func `the routes are those of the OpenAPI document`() throws {
         var built: [String: Set<String>] = [:]
         for resource in Resource.all {
@@ -133,7 +148,7 @@ import Testing
 
 /// What a node tells clients of itself.
 private struct OpenAPIDocument {
-    private let root: JSONValue
+    let root: JSONValue
 
     init() throws {
         var size = 0
