@@ -146,7 +146,7 @@ package final class Gateway: HTTPHandler {
             }
         }
         return .accept(
-            limit: Resource.bodyLimit(for: head, traits, extraBytes: context.options.extraBytes))
+            limit: BodyLimit.bytes(for: head, traits, extraBytes: context.options.extraBytes))
     }
 
     package func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {

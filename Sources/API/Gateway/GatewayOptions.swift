@@ -34,8 +34,7 @@ package struct GatewayOptions: Sendable {
     /// By how much `jute.maxbuffer` exceeds its default. Znodes and transactions may be so much larger.
     package var extraBytes = 0
     /// The longest body of an import (`http.import.max`).
-    package var maximumImportBytes: Int = Self.usualImportBytes
-    package static let usualImportBytes: Int = 4 << 30
+    package var maximumImportBytes: Int = BodyLimit.usualImportBytes
 
     /// Why ZooKeeper's clients would lose their access if access were replicated; nil if they would not.
     package var plainPortProblem: String?

@@ -48,7 +48,7 @@ package struct RouteSummary: Sendable {
 extension RouteSummary {
     /// The largest body that a node with any settings accepts, unless it is an upload.
     package static func bodyLimit(for head: HTTPRequestHead) -> Int {
-        Resource.bodyLimit(
+        BodyLimit.bytes(
             for: head, Resource.traits(of: head),
             extraBytes: juteBufferBytes.upperBound - juteBufferBytes.lowerBound)
     }

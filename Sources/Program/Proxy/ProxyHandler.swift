@@ -47,7 +47,7 @@ final class ProxyHandler: HTTPHandler {
             return .accept(limit: Self.maxForeignImportBytes)
         }
         do {
-            return .receive(try SpooledBody(), limit: GatewayOptions.usualImportBytes)
+            return .receive(try SpooledBody(), limit: BodyLimit.usualImportBytes)
         } catch {
             return .refuse(Problem(spooling: error).response())
         }

@@ -4,7 +4,7 @@ import Edits
 import Jute
 import Node
 import NodeCore
-package import Replica
+import Replica
 import ZnodeTree
 
 /// Changes the access list for a request.
@@ -51,17 +51,5 @@ struct AccessEditor: Sendable {
         let done = try await runner.run(
             call, as: caller, on: .editing, retryPolicy: .untilDeadline, planner: planner)
         return (done.plan.value, done.last.zxid)
-    }
-}
-
-extension NodeInterface {
-    /// Submits a write of this node itself, which may change the access list.
-    package func submitAsSystem(_ write: Write) async -> WriteOutcome {
-        let caller = Caller(identities: [
-            Identity(scheme: "super", id: ""), AccessZnode.systemIdentity,
-        ])
-        return await awaitCompletion(orIfDropped: .unavailable(.stopping)) {
-            submit(write, caller, timeout: .seconds(1), complete: $0)
-        }
     }
 }

@@ -9,9 +9,6 @@ import ZnodeTree
 
 /// `PUT` and `PATCH /v1/documents/{path}`.
 struct DocumentWrites: Sendable {
-    /// What was read must fit, with its quotes and escapes.
-    static let maxBodyBytes: Int = 2 * Document.maxBytes
-
     let editor: EditRunner
     let cache: RenderingCache
 

@@ -7,41 +7,13 @@ import ZnodeTree
 
 /// One event, as clients get it: a change of a znode, or of its list of children.
 struct Event: Sendable {
-    enum Kind: String, CaseIterable, Sendable {
-        case created
-        case changed
-        case deleted
-        /// The list of children changed.
-        case children
-        case acl
-
-        var kinds: Interest.Kinds {
-            switch self {
-            case .created: .created
-            case .changed: .dataChanged
-            case .deleted: .deleted
-            case .children: .childrenChanged
-            case .acl: .aclChanged
-            }
-        }
-
-        init(_ kind: Change.Kind) {
-            switch kind {
-            case .created: self = .created
-            case .dataChanged: self = .changed
-            case .deleted: self = .deleted
-            case .aclChanged: self = .acl
-            }
-        }
-    }
-
     var zxid: Zxid
     /// The time of the transaction.
     var time: Int64
     /// The number of the event within its transaction, from 0. Events that a filter leaves out are
     /// counted too.
     var position: Int32
-    var kind: Kind
+    var kind: EventKind
     var path: ZnodePath
     /// The attributes of the znode immediately after the event. For `deleted`: immediately before
     /// it.
@@ -148,7 +120,7 @@ extension HistoricTransaction {
                 let change = changes[index]
                 if position >= start {
                     let event = Event(
-                        zxid: zxid, time: time, position: position, kind: Event.Kind(change.kind),
+                        zxid: zxid, time: time, position: position, kind: EventKind(change.kind),
                         path: change.path, znode: change.znode, data: change.data,
                         previous: change.previous)
                     guard body(event) else { return }
@@ -162,98 +134,6 @@ extension HistoricTransaction {
             }
             progress.position += count
             progress.change += 1
-        }
-    }
-}
-
-/// Which events a client wants.
-struct EventFilter: Sendable {
-    let paths: Set<ZnodePath>
-    /// The elements of `paths` if there are at most 8, otherwise empty; for `mayMatch`.
-    private let fewPaths: [ZnodePath]
-    private let subtrees: SubtreeTable<Void>
-    let scope: Interest.Scope
-    let kinds: Interest.Kinds
-    let includesValue: Bool
-    let includesPrevious: Bool
-
-    private static let maxPaths = 1_000
-
-    /// Reads the filter from the parameters of a request.
-    ///
-    /// - Throws: `bad-parameter`, `bad-path`.
-    init(_ query: Query) throws(Problem) {
-        let texts = try query.texts("path")
-        guard (1...EventFilter.maxPaths).contains(texts.count) else {
-            throw Problem(
-                .badParameter,
-                "The query must have 1 to \(EventFilter.maxPaths) path parameters.")
-        }
-        paths = Set(
-            try texts.map { text throws(Problem) in
-                try ZnodePath.parseAllowingTrailingSlash(Array(text.utf8))
-            })
-        fewPaths = paths.count <= 8 ? Array(paths) : []
-        scope = try query.choice("scope", Interest.Scope.self) ?? .node
-        var subtrees = SubtreeTable<Void>()
-        if scope == .subtree {
-            for path in paths { subtrees[path.bytes[...]] = () }
-        }
-        self.subtrees = subtrees
-        kinds = try EventFilter.parseKinds(query.text("types"), scope)
-        let parts =
-            try query.text("include")?.split(separator: ",", omittingEmptySubsequences: false) ?? []
-        guard parts.allSatisfy({ $0 == "value" || $0 == "previous" }) else {
-            throw Problem(.badParameter, "The parameter include can only list value and previous.")
-        }
-        includesValue = parts.contains("value")
-        includesPrevious = parts.contains("previous")
-    }
-
-    private static func parseKinds(
-        _ text: String?, _ scope: Interest.Scope
-    ) throws(Problem) -> Interest.Kinds {
-        guard let text else {
-            return scope == .node ? .all : .all.subtracting(.childrenChanged)
-        }
-        var kinds: Interest.Kinds = []
-        for name in text.split(separator: ",", omittingEmptySubsequences: false) {
-            guard let kind = Event.Kind(rawValue: String(name)) else {
-                let list = Event.Kind.allCases.map(\.rawValue).joined(separator: ", ")
-                throw Problem(.badParameter, "The parameter types can only list \(list).")
-            }
-            kinds.insert(kind.kinds)
-        }
-        return kinds
-    }
-
-    /// The changes that a request with this filter waits for.
-    var interests: [Interest] {
-        paths.sorted().map { Interest($0, scope: scope, kinds: kinds) }
-    }
-
-    /// A fast check before `matches`. If this check returns false, the client wants no event of
-    /// this change. The speed matters when one transaction deletes thousands of znodes, and each
-    /// znode has its own waiting client.
-    func mayMatch(changeOf path: ZnodePath) -> Bool {
-        fewPaths.isEmpty || fewPaths.contains { path.isAtOrBelow($0) }
-    }
-
-    func matches(_ event: Event) -> Bool {
-        guard kinds.contains(event.kind.kinds) else { return false }
-        switch scope {
-        case .node:
-            return paths.contains(event.path)
-        case .children:
-            guard let parent = event.path.parent else { return false }
-            return paths.contains(parent) && !SystemPath.isHidden(event.path, from: parent)
-        case .subtree:
-            var isMatch = false
-            subtrees.forEach(around: event.path.bytes[...]) { top, _ in
-                let top = top.isEmpty ? ZnodePath.root : ZnodePath(bytes: Array(top))
-                isMatch = isMatch || !SystemPath.isHidden(event.path, from: top)
-            }
-            return isMatch
         }
     }
 }

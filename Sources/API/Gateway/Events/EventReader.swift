@@ -180,7 +180,9 @@ struct EventReader: Sendable {
             var previousBytes = 0
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
-                guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
+                guard !isTooSlow, filter.matches(event.kind, at: event.path) else {
+                    return !isTooSlow
+                }
                 let present = source.node.served.read { $0.acl(of: event.path) }
                 examinedBytes +=
                     InlineWork.cost(toCheck: event.znode.acl)

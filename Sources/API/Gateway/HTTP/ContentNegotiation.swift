@@ -77,3 +77,13 @@ package struct AcceptHeader: Sendable {
         quality(of: "application/octet-stream") > quality(of: "application/json")
     }
 }
+
+extension HTTPHeaders {
+    /// `Content-Type` without its parameters.
+    var mediaType: ArraySlice<UInt8> {
+        self["Content-Type"].map { trimmed($0.prefix { $0 != UInt8(ascii: ";") }) } ?? []
+    }
+
+    /// Whether the body is a znode's value together with its attributes, in JSON.
+    var announcesEnvelope: Bool { isSame(mediaType, as: "application/vnd.aviary.znode+json") }
+}

@@ -77,7 +77,7 @@ private struct HistoryPage: Sendable {
                     json.member("author", attribution.author)
                     if showsMessage { json.member("message", attribution.message) }
                     json.member("operation", "\(transaction.operation)")
-                    json.member("type", Event.Kind(change.kind).rawValue)
+                    json.member("type", EventKind(change.kind).rawValue)
                     json.member("path", change.path)
                     json.member("version", change.znode.stat.version)
                 }

@@ -247,25 +247,3 @@ extension Problem {
             """, path: path, members: ["earliest": states.lowerBound, "latest": states.upperBound])
     }
 }
-
-extension Query {
-    /// A parameter that is a zxid or a time.
-    ///
-    /// - Throws: `bad-parameter` for any other value.
-    func zxidOrTime(_ name: String, now: @autoclosure () -> Int64) throws(Problem) -> HistoryPoint?
-    {
-        guard let text = try text(name) else { return nil }
-        return try HistoryPoint(text, parameter: name, now: now())
-    }
-}
-
-extension HistoryPoint {
-    /// - Throws: `bad-parameter` if the text names no moment.
-    init(_ text: String, parameter name: String, now: Int64) throws(Problem) {
-        do {
-            try self.init(parsing: text, now: now)
-        } catch {
-            throw Problem(.badParameter, "The parameter \(name) \(error).")
-        }
-    }
-}

@@ -144,7 +144,7 @@ final class Dispatcher: Sendable {
         }
         if call.request.body.count > InlineWork.bytes,
             call.key != nil || call.match.traits.contains(.json)
-                || ZnodeBody.isEnvelope(call.headers["Content-Type"])
+                || call.headers.announcesEnvelope
         {
             // Parsing or hashing a long body takes long, and this thread also serves other
             // connections. So continue on another queue.

@@ -79,7 +79,7 @@ extension Call {
     var fingerprint: [UInt8] {
         let path = if case .path(let path) = match.target { path.bytes } else { [UInt8]() }
         let (address, isEnvelope) = (
-            match.resource.address, ZnodeBody.isEnvelope(headers["Content-Type"])
+            match.resource.address, headers.announcesEnvelope
         )
         let session = session.map { Array("\($0)".utf8) } ?? []
         let fence = fence?.path.bytes ?? []

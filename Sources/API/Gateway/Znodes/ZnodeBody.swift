@@ -19,17 +19,15 @@ package struct ZnodeBody: Equatable, Sendable {
     package var mode: RequestedMode?
     package var ttl: Duration?
 
-    private static let envelopeType: StaticString = "application/vnd.aviary.znode+json"
-
     /// Reads the body of a request.
     ///
-    /// Usually, the body is the znode's value. If the content type is `envelopeType`, the body is
-    /// an *envelope*: a JSON object with the value, and perhaps the ACL, the mode and the TTL.
+    /// Usually, the body is the znode's value. With a special content type, the body is an
+    /// *envelope*: a JSON object with the value, and perhaps the ACL, the mode and the TTL.
     ///
     /// - Throws: `unsupported-encoding`, and `bad-request` or `bad-acl` for a bad envelope.
     package init(_ request: HTTPRequest) throws(Problem) {
         try ZnodeBody.checkEncoding(request.headers)
-        guard !request.body.isEmpty, ZnodeBody.isEnvelope(request.headers["Content-Type"]) else {
+        guard !request.body.isEmpty, request.headers.announcesEnvelope else {
             data = request.body
             return
         }
@@ -42,13 +40,10 @@ package struct ZnodeBody: Equatable, Sendable {
         ttl = try object.lifetime("ttl")
     }
 
-    /// The largest size of a JSON body, in bytes.
-    package static let maxJSONBytes = 4 << 20
-
     /// Refuses a body that is compressed, a form, or only a part of a value.
     package static func checkEncoding(_ headers: HTTPHeaders) throws(Problem) {
         if headers.contains("Content-Encoding") { throw Problem(.unsupportedEncoding) }
-        if isSame(mediaType(headers["Content-Type"]), as: "multipart/form-data") {
+        if isSame(headers.mediaType, as: "multipart/form-data") {
             throw Problem(
                 .unsupportedEncoding,
                 "This is a form, whose boundaries would be stored too. Send the value itself: with curl, use --data-binary in place of -F."
@@ -57,14 +52,6 @@ package struct ZnodeBody: Equatable, Sendable {
         if headers.contains("Content-Range") {
             throw Problem(.badRequest, "A value must be sent as a whole, without Content-Range.")
         }
-    }
-
-    static func isEnvelope(_ contentType: ArraySlice<UInt8>?) -> Bool {
-        isSame(mediaType(contentType), as: envelopeType)
-    }
-
-    private static func mediaType(_ contentType: ArraySlice<UInt8>?) -> ArraySlice<UInt8> {
-        contentType.map { trimmed($0.prefix { $0 != UInt8(ascii: ";") }) } ?? []
     }
 }
 
