@@ -40,7 +40,7 @@ final class ClusterStateProvider: Sendable {
         self.gate = gate
         self.metrics = metrics
         self.past = past
-        meter = ProcessMeter(context, members)
+        meter = ProcessMeter(context.node, members, startedAt: context.startedAt)
     }
 
     /// The state of the cluster now.
