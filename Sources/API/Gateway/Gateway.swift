@@ -47,32 +47,25 @@ package final class Gateway: HTTPHandler {
         node: any NodeInterface, options: GatewayOptions, snapshots: SnapshotCatalog,
         members: ClusterMonitor, disk: any Disk, logger: Logger
     ) {
-        context = GatewayContext(node, options)
-        admission = AdmissionControl(context, logger: logger)
-        freshness = Freshness(node)
-        let auditor = Auditor(
-            AuditLog(options.audit, disk: disk, clock: { node.wallClock }, logger: logger),
-            admission.authenticator,
-            includesWrites: options.audit.includesWrites)
-        responder = Responder(
-            context: context, gate: admission.gate, auditor: auditor, freshness: freshness,
-            outcomes: OutcomesResource(node: node, members: members),
-            logger: logger)
+        let parts = PipelineParts(
+            node: node, options: options, members: members, disk: disk, logger: logger)
+        context = parts.context
+        admission = parts.admission
+        freshness = parts.freshness
+        responder = parts.responder
         handlers = Handlers(
-            context: context, admission: admission, responder: responder, freshness: freshness,
-            members: members, catalog: snapshots, disk: disk,
-            logger: logger)
-        dispatcher = Dispatcher(
-            context: context, admission: admission, responder: responder,
-            handler: handlers.handler)
-        handlers.trees.removeUploads()
+            data: DataHandlers(parts, disk: disk, logger: logger),
+            admin: AdminHandlers(parts, catalog: snapshots, disk: disk, logger: logger),
+            outcomes: responder.outcomes)
+        dispatcher = Dispatcher(parts, handler: handlers.handler)
+        handlers.data.trees.removeUploads()
     }
 
     /// Begins the periodic work, after the node has started.
     package func start() {
         tasks.start(pause: SharedTimer.period, of: self) {
-            $0.handlers.cluster.watch.checkForClusterChange()
-            $0.handlers.cluster.watch.past.saveIfDue()
+            $0.handlers.admin.cluster.watch.checkForClusterChange()
+            $0.handlers.admin.cluster.watch.past.saveIfDue()
             $0.freshness.endWaitsIfCutOff()
             $0.context.access.checkExpiryAndRights()
             $0.context.issuedTokens.checkExpiryAndKeys()
@@ -81,11 +74,11 @@ package final class Gateway: HTTPHandler {
             $0.responder.metrics.endInterval(
                 waiting: $0.node.waits.count,
                 isShedding: $0.context.serverStatistics?.isShedding == true)
-            $0.handlers.cluster.watch.meter.measure()
+            $0.handlers.admin.cluster.watch.meter.measure()
             $0.context.clientCounts.sample(now: $0.node.wallClock)
             $0.context.clientWatch.refreshNotices()
         }
-        tasks.start(pause: SharedTimer.period, of: handlers.cluster.watch.past) {
+        tasks.start(pause: SharedTimer.period, of: handlers.admin.cluster.watch.past) {
             await $0.complete()
         }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.confirmStateIfOld() }
@@ -93,7 +86,7 @@ package final class Gateway: HTTPHandler {
 
     package func stop() async {
         await tasks.stop()
-        handlers.cluster.watch.past.saveAtStop()
+        handlers.admin.cluster.watch.past.saveAtStop()
         await context.issuedTokens.keys.stop()
         auditor.audit.flush()
     }
@@ -132,7 +125,7 @@ package final class Gateway: HTTPHandler {
             do throws(Problem) {
                 _ = try admission.admit(head, &credentials, countsIfAdmitted: false)
                 if traits.contains(.uploads) {
-                    return try handlers.trees.uploadPolicy(for: credentials)
+                    return try handlers.data.trees.uploadPolicy(for: credentials)
                 }
             } catch var error {
                 if error.isOfNewToken, !node.status.isSynchronized {

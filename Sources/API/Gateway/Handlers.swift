@@ -1,121 +1,94 @@
-import Edits
-import Logging
-import Node
-import NodeCore
-import Storage
+import APITypes
 
-/// The resources of one node. Each gets what it needs; `handler(for:)` says which one answers what.
+/// Which resource answers which operation.
 struct Handlers: Sendable {
-    let znodeReads: ZnodeReads
-    let znodeWrites: ZnodeWrites
-    let children: ChildrenResource
-    let documentReads: DocumentReads
-    let documentWrites: DocumentWrites
-    let explorer: SearchResource
-    let targets: TargetsResource
-    let undo: UndoResource
-    let copies: CopiesResource
-    let forgetting: ForgetResource
-    let acls: ACLResource
-    let transactions = TransactionsResource()
-    let multiReads: MultiReads
+    let data: DataHandlers
+    let admin: AdminHandlers
     let outcomes: OutcomesResource
-    let quotas: QuotasResource
-    let sessions: SessionsResource
-    let locks: LocksResource
-    let events: EventsResource
-    let history: HistoryResource
-    let trees: TreesResource
-    let cluster: ClusterResource
-    let memberChanges: MembersResource
-    let access: AccessResource
-    let publishing: PublicResource
-    let trusting: IssuersResource
-    let clients: ClientsResource
-    let invitations: InvitationsResource
-    let health: HealthResource
-    let metrics: MetricsResource
-    let commands: CommandsResource
-    let snapshots: SnapshotsResource
-    let recovery: RecoveryResource
-    let pages: StaticResources
 
-    init(
-        context: GatewayContext, admission: AdmissionControl, responder: Responder,
-        freshness: Freshness,
-        members: ClusterMonitor,
-        catalog: SnapshotCatalog, disk: any Disk, logger: Logger
-    ) {
-        let (node, options, counts) = (context.node, context.options, responder.metrics)
-        let (authenticator, memory) = (admission.authenticator, ProcessMemory(on: disk))
-        let past = PastReads(
-            node: node, members: members, freshness: freshness, memory: memory,
-            budget: TreeBudget(maxBytes: memory.plan.allTreesBytes),
-            maxBytes: memory.plan.lookBackBytes, requestTimeout: options.requestTimeout)
-        // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
-        let downloads = ConcurrencyLimit(32, else: "Too many exports and snapshots are being sent.")
-        let watch = ClusterStateProvider(
-            context: context, members: members, gate: admission.gate, metrics: counts,
-            past: TimelineKeeper(
-                node: node, members: members, directory: options.cluster.dataDirectory, disk: disk,
-                logger: logger))
-        let runner = ChangeRunner(
-            node: node, queues: responder.queues, metrics: counts,
-            maxTreeBytes: ProcessMemory(on: disk).plan.treeBytes)
-        znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
-        znodeWrites = ZnodeWrites(node: node, runner: runner)
-        children = ChildrenResource(node: node, freshness: freshness, past: past)
-        let renderings = RenderingCache(node.served, maxBytes: options.renderingBytes)
-        documentReads = DocumentReads(
-            node: node, freshness: freshness, past: past,
-            cache: renderings)
-        documentWrites = DocumentWrites(editor: EditRunner(runner: runner), cache: renderings)
-        explorer = SearchResource(node: node, freshness: freshness)
-        targets = TargetsResource(node: node, freshness: freshness)
-        undo = UndoResource(node: node, past: past, editor: EditRunner(runner: runner))
-        copies = CopiesResource(editor: EditRunner(runner: runner))
-        forgetting = ForgetResource(node: node, members: members, runner: runner)
-        acls = ACLResource(node: node, freshness: freshness)
-        multiReads = MultiReads(node: node, freshness: freshness)
-        outcomes = responder.outcomes
-        quotas = QuotasResource(node: node, freshness: freshness, runner: runner)
-        sessions = SessionsResource(
-            node: node, context: context, freshness: freshness, runner: runner)
-        locks = LocksResource(
-            node: node, freshness: freshness, budget: admission.budget,
-            withdrawals: LockEntryCleanup(node, timeout: options.requestTimeout))
-        events = EventsResource(
-            node: node, past: past,
-            source: EventSource(context: context, members: members, authenticator: authenticator))
-        history = HistoryResource(node: node, freshness: freshness, past: past)
-        trees = TreesResource(
-            node: node, freshness: freshness, past: past, runner: runner, downloads: downloads,
-            options: options,
-            disk: disk, logger: logger)
-        cluster = ClusterResource(
-            node: node, watch: watch, members: members, metrics: counts,
-            authenticator: authenticator)
-        memberChanges = MembersResource(
-            node: node, freshness: freshness, watch: watch, monitor: members,
-            allowsRemoteMembers: options.allowsRemoteMembers)
-        let accessEditor = AccessEditor(runner: runner)
-        access = AccessResource(
-            context: context, members: members, editor: accessEditor, auditor: responder.auditor)
-        publishing = PublicResource(members: members, editor: accessEditor)
-        trusting = IssuersResource(
-            context: context, members: members, editor: accessEditor, auditor: responder.auditor)
-        clients = ClientsResource(context: context, members: members)
-        invitations = InvitationsResource(
-            context: context, members: members, editor: accessEditor, auditor: responder.auditor)
-        health = HealthResource(node: node, members: members)
-        metrics = MetricsResource(
-            node: node, context: context, members: members, metrics: counts,
-            authenticator: authenticator,
-            auditor: responder.auditor, watch: watch, treeLimit: memory.plan.treeBytes)
-        commands = CommandsResource(
-            node: node, context: context, metrics: counts, authenticator: authenticator)
-        snapshots = SnapshotsResource(node: node, snapshots: catalog, downloads: downloads)
-        recovery = RecoveryResource(node: node, options: options)
-        pages = StaticResources(node: node, gate: admission.gate, access: context.access)
+    /// There is no `default`, so a route without a handler does not compile.
+    func handler(for name: Resource.Operation.Name) -> Dispatcher.Handler {
+        switch name {
+        case .readZnode: data.znodeReads.readZnode
+        case .putZnode: data.znodeWrites.putZnode
+        case .createChild: data.znodeWrites.createChild
+        case .deleteZnode: data.znodeWrites.deleteZnode
+        case .readChildren: data.children.readChildren
+        case .readDocument: data.documentReads.readDocument
+        case .replaceDocument, .mergeDocument: data.documentWrites.writeDocument
+        case .readACL: data.acls.readACL
+        case .putACL: data.acls.putACL
+        case .transact: data.transactions.transact
+        case .copySubtree: data.copies.copy
+        case .readSeveral: data.multiReads.readSeveral
+        case .readOutcome: outcomes.readOutcome
+        case .cancelKey: outcomes.cancelKey
+        case .readQuota: data.quotas.readQuota
+        case .putQuota: data.quotas.putQuota
+        case .deleteQuota: data.quotas.deleteQuota
+        case .searchNames: data.explorer.search
+        case .readSizes: data.explorer.measureSubtree
+        case .readTargets: data.targets.readTargets
+        case .listSessions: data.sessions.listSessions
+        case .openSession: data.sessions.openSession
+        case .readSession: data.sessions.readSession
+        case .closeSession: data.sessions.closeSession
+        case .keepSessionAlive: data.sessions.keepSessionAlive
+        case .readLock: { [locks = data.locks] call throws(Problem) in try locks.readQueue(.lock, call) }
+        case .acquireLock: { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.lock, call) }
+        case .releaseLock, .resign: data.locks.leaveQueue
+        case .readElection: { [locks = data.locks] call throws(Problem) in try locks.readQueue(.election, call) }
+        case .stand: { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.election, call) }
+        case .readEvents: data.events.readEvents
+        case .readHistory: data.history.readHistory
+        case .undo: data.undo.undo
+        case .forget: data.forgetting.forget
+        case .rollBack: data.trees.rollBack
+        case .exportTree: data.trees.readTree
+        case .importTree: data.trees.putTree
+        case .live: admin.health.live
+        case .ready: admin.health.ready
+        case .readMetrics: admin.metrics.readMetrics
+        case .readNode: admin.cluster.readNode
+        case .whoAmI: admin.pages.whoAmI
+        case .readCluster: admin.cluster.readCluster
+        case .readTimeline: admin.cluster.readTimeline
+        case .listMembers: admin.memberChanges.readMembers
+        case .addMember: admin.memberChanges.addMember
+        case .changeMember: admin.memberChanges.changeMember
+        case .removeMember: admin.memberChanges.removeMember
+        case .handOver: admin.memberChanges.handOver
+        case .replaceSecret: data.sessions.replaceSecret
+        case .getCA: admin.invitations.readAuthority
+        case .getStanding: admin.invitations.readBootstrapStatus
+        case .invite: admin.invitations.invite
+        case .cancelInvitation: admin.invitations.cancel
+        case .join: admin.invitations.join
+        case .listAccess: admin.access.list
+        case .enableAccess: admin.access.enable
+        case .addAccess: admin.access.issueToken
+        case .revokeAccess: admin.access.revoke
+        case .trustIssuer: admin.trusting.trust
+        case .distrustIssuer: admin.trusting.distrust
+        case .addRule: admin.trusting.addRule
+        case .getSignIn: admin.trusting.readSignIn
+        case .publishSubtree, .withdrawSubtree: admin.publishing.publishOrUnpublish
+        case .listClients: admin.clients.read
+        case .listWatchers: data.events.readWatchers
+        case .listSnapshots: admin.snapshots.listSnapshots
+        case .takeSnapshot: admin.snapshots.takeSnapshot
+        case .downloadSnapshot: admin.snapshots.readSnapshot
+        case .getRecovery: admin.recovery.readRecovery
+        case .getRecoveryReport: admin.recovery.readReport
+        case .exportHeldTree: data.trees.readTreeOfHeldNode
+        case .raiseRecoveryFlag: admin.recovery.raiseFlag
+        case .readOpenAPI: admin.pages.openAPI
+        case .explainProblem: admin.pages.explainProblem
+        case .runCommand: admin.commands.runCommand
+        case .readDashboard, .readDashboardFile: admin.pages.readDashboard
+        case .getSignedIn: admin.pages.readSignedIn
+        case .readClient, .readClientModule: admin.pages.readClient
+        case .exportHistory: data.history.exportHistory
+        }
     }
 }

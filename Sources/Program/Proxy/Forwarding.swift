@@ -44,7 +44,7 @@ struct Forwarding: Sendable {
         throws(Problem)
     {
         // A web page can reach loopback under its own name (DNS rebinding).
-        guard OriginCheck.isLoopback(head.headers["Host"]) else {
+        guard HostHeader.isLoopback(head.headers["Host"]) else {
             throw Problem(.misdirected, "The proxy accepts only 127.0.0.1 or localhost in Host.")
         }
         if head.method == .other {

@@ -315,7 +315,7 @@ package final class Authenticator: Sendable {
     /// Whether the request has a sign of a proxy. Not every proxy leaves one. Older versions of
     /// nginx use HTTP/1.0, and other proxies pass on the `Host` that their client has sent.
     private static func mayBeForwarded(_ head: HTTPRequestHead) -> Bool {
-        head.isVersion10 || !OriginCheck.isLoopback(head.headers["Host"])
+        head.isVersion10 || !HostHeader.isLoopback(head.headers["Host"])
             || head.headers.containsName { name in
                 isSame(name, as: "via") || isSame(name, as: "forwarded")
                     || isSame(name, as: "x-real-ip") || isSame(name.prefix(12), as: "x-forwarded-")

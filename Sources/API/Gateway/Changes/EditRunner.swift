@@ -9,6 +9,8 @@ import ZnodeTree
 struct EditRunner: Sendable {
     let runner: ChangeRunner
 
+    init(runner: ChangeRunner) { self.runner = runner }
+
     func answer(
         _ call: Call, for purpose: Purpose, isDryRun: Bool,
         _ planner: @escaping ChangeRunner.Planner<Edit>

@@ -79,6 +79,15 @@ final class LongPoll: Sendable {
         var next: (@Sendable () -> [Interest])?
         /// Called if the client disconnects before the answer, or if `begin` throws.
         var onLeave: (@Sendable () -> Void)?
+
+        init(
+            isShort: (@Sendable () -> Bool)? = nil, next: (@Sendable () -> [Interest])? = nil,
+            onLeave: (@Sendable () -> Void)? = nil
+        ) {
+            self.isShort = isShort
+            self.next = next
+            self.onLeave = onLeave
+        }
     }
 
     private struct State {
@@ -99,10 +108,20 @@ final class LongPoll: Sendable {
         let kind: String
         /// The changes after which there may be an answer.
         var interests: [Interest]
-        var pollOptions: Options = Options()
+        var pollOptions: Options
         /// Reads the served state and tries to answer. It is called on different threads, but never on
         /// two threads at the same time.
         var attempt: PollAttempt
+
+        init(
+            kind: String, interests: [Interest], pollOptions: Options = Options(),
+            attempt: @escaping PollAttempt
+        ) {
+            self.kind = kind
+            self.interests = interests
+            self.pollOptions = pollOptions
+            self.attempt = attempt
+        }
     }
 
     private let pending: PendingReply

@@ -12,6 +12,8 @@ struct ClientUsage: Equatable {
     var subscriptions: Int64 = 0
     var lastUse: Int64 = 0
 
+    static let zero: ClientUsage = ClientUsage()
+
     /// Adds a row of another member's answer.
     mutating func add(_ row: JSONValue) {
         requests &+= row["requests"]?.integer ?? 0

@@ -15,7 +15,7 @@ struct ClientsResource: Sendable {
             let answers =
                 call.credentials.areOfMember ? [:] : await members.queryOtherMembers("/v1/clients")
             for row in answers.values.flatMap({ $0[all: "clients"] }) {
-                usage[row["name"]?.string ?? ClientCounts.others, default: ClientUsage()].add(row)
+                usage[row["name"]?.string ?? ClientCounts.others, default: .zero].add(row)
             }
             let busiestFirst = usage.sorted {
                 ($1.value.perMinute, $0.key) < ($0.value.perMinute, $1.key)

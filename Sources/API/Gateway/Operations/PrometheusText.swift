@@ -5,6 +5,8 @@ struct PrometheusText: Sendable {
     private(set) var text = ""
     private var name = ""
 
+    init() {}
+
     /// Begins a metric. The samples that are written next belong to it. A metric whose name ends
     /// with `_total` is a counter.
     mutating func beginFamily(_ name: String, _ help: String, isHistogram: Bool = false) {

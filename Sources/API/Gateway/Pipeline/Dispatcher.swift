@@ -26,13 +26,10 @@ final class Dispatcher: Sendable {
     private var authenticator: Authenticator { admission.authenticator }
 
     /// Asks once for the handler of each operation.
-    init(
-        context: GatewayContext, admission: AdmissionControl, responder: Responder,
-        handler: (Resource.Operation.Name) -> Handler
-    ) {
-        self.context = context
-        self.admission = admission
-        self.responder = responder
+    init(_ parts: PipelineParts, handler: (Resource.Operation.Name) -> Handler) {
+        context = parts.context
+        admission = parts.admission
+        responder = parts.responder
         handlers = Resource.all.map { $0.operations.map { ($0.method, handler($0.name)) } }
     }
 

@@ -13,17 +13,17 @@ import Zab
     @Test func `clients that are woken together get the same state`() async throws {
         try await LoneGateway.run { lone in
             let gateway = lone.gateway
-            let first = gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600))
+            let first = gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600))
             #expect(
-                gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600)).time
                     == first.time)
-            let newer = gateway.handlers.cluster.watch.clusterState()
+            let newer = gateway.handlers.admin.cluster.watch.clusterState()
             #expect(newer.time > first.time)
             #expect(
-                gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600)).time
                     == newer.time)
             #expect(
-                gateway.handlers.cluster.watch.recentClusterState(within: .zero).time > newer.time)
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .zero).time > newer.time)
         }
     }
 

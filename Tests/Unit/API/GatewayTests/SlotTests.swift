@@ -154,6 +154,6 @@ extension LoneGateway {
                 Caller(identities: [Identity(scheme: "super", id: "")]), timeout: .seconds(300)
             ) { _ in done.resume() }
         }
-        gateway.handlers.cluster.watch.checkForClusterChange()
+        gateway.handlers.admin.cluster.watch.checkForClusterChange()
     }
 }
