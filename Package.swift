@@ -198,7 +198,7 @@ let package = Package(
             .network, "HTTPServer", uses: ["CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
             settings: inlined),
 
-        // MARK: Rules. The HTTP interface. They import no node and no NIO.
+        // MARK: Rules. The HTTP interface, without a node.
 
         // How refusals, entity tags and paths are spelled.
         .library(.rules, "APITypes", uses: ["CDeflate", "JSON", "Jute", "Replica", "Text"]),
@@ -213,6 +213,10 @@ let package = Package(
                 "APITypes", "Access", "History", "JSON", "Jute", "Replica", "Storage", "TLS",
                 "ZnodeTree",
             ]),
+        // What can be asked: the table of routes as plain data, and the parsers of a request's head.
+        .library(
+            .rules, "Routes", uses: ["APITypes", "Access", "HTTPServer", "JSON", "Jute", "Text"],
+            settings: inlined),
 
         // MARK: Member. One member of an ensemble.
 
@@ -243,13 +247,36 @@ let package = Package(
 
         // MARK: API. How a request is answered.
 
-        // The HTTP contract: resources, conditions, problems.
+        // How any request is admitted, waits, writes and is answered.
+        .library(
+            .api, "Pipeline",
+            uses: [
+                "APITypes", "Access", "Edits", "HTTPServer", "History", "JSON", "JWT", "Jute",
+                "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport", "Replica",
+                "Routes", "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
+            ]),
+        // Znodes, documents, locks, sessions, events, the history and whole trees.
+        .library(
+            .api, "DataResources",
+            uses: [
+                "APITypes", "Access", "Edits", "HTTPServer", "History", "JSON", "Jute", "Node",
+                "NodeCore", "Pipeline", "Replica", "Routes", "Storage", "Text", "Zab", "ZnodeTree",
+                logging,
+            ]),
+        // Access, the cluster, metrics, snapshots, recovery and the dashboard's files.
+        .library(
+            .api, "AdminResources",
+            uses: [
+                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
+                "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
+                "Pipeline", "Replica", "Routes", "Storage", "TLS", "Zab", "ZnodeTree", logging,
+            ]),
+        // Makes the parts, and binds each operation to its handler.
         .library(
             .api, "Gateway",
             uses: [
-                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
-                "JSON", "JWT", "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore",
-                "PeerTransport", "Replica", "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
+                "APITypes", "Access", "AdminResources", "DataResources", "HTTPServer", "Node",
+                "NodeCore", "PeerTransport", "Pipeline", "Routes", "Storage", logging,
             ]),
 
         // MARK: Client. It imports nothing of the node.
@@ -273,33 +300,35 @@ let package = Package(
         .library(
             .program, "Proxy",
             uses: [
-                "APITypes", "AviaryKit", "Commands", "Gateway", "HTTPServer", "JSON", "Jute", "TLS",
+                "APITypes", "AviaryKit", "Commands", "HTTPServer", "JSON", "Jute", "Routes", "TLS",
                 "Text", arguments,
             ]),
         // What the operator has configured.
         .library(
             .program, "Settings",
             uses: [
-                "Access", "ClientProtocol", "Gateway", "Jute", "Kerberos", "Monitoring", "Node",
-                "NodeCore", "Storage", "TLS", "Text", "Zab", logging,
+                "Access", "ClientProtocol", "Jute", "Kerberos", "Monitoring", "Node", "NodeCore",
+                "Pipeline", "Storage", "TLS", "Text", "Zab", logging,
             ], settings: unoptimized),
         // How a machine becomes a member.
         .library(
             .program, "SetUp",
             uses: [
-                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools", "Gateway",
-                "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "Replica", "Settings",
-                "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
+                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools",
+                "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "Pipeline", "Replica",
+                "Routes", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments,
+                logging,
             ], settings: unoptimized),
         // The program, which runs a member.
         .executable(
             .program, "aviary",
             uses: [
-                "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
+                "APITypes", "Access", "AdminResources", "AviaryKit", "CDeflate", "CDispatchMonitor",
+                "CJemalloc",
                 "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits",
                 "Gateway", "HTTPServer", "History", "JSON", "Jute", "Monitoring", "Node",
-                "NodeCore", "PeerTransport", "Proxy", "Replica", "SetUp", "Settings", "Storage",
-                "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
+                "NodeCore", "PeerTransport", "Pipeline", "Proxy", "Replica", "SetUp", "Settings",
+                "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
             ], settings: unoptimized),
 
         // MARK: Simulators. Virtual time, and faults drawn from a seed.
@@ -344,8 +373,8 @@ let package = Package(
         .testSupport(
             "GatewayTesting",
             uses: [
-                "Access", "Gateway", "HTTPServer", "Jute", "Node", "NodeCore", "Replica", "Storage",
-                "Zab", "ZnodeTree", logging,
+                "Access", "Gateway", "HTTPServer", "History", "Jute", "Node", "NodeCore",
+                "Pipeline", "Replica", "Storage", "Zab", "ZnodeTree", logging,
             ]),
         // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
         .testSupport(
@@ -363,9 +392,8 @@ let package = Package(
             dependencies: [
                 "APITypes", "Access", "ClientProtocol", "ClientTesting", "Gateway",
                 "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring",
-                "Node",
-                "NodeCore", "PeerTransport", "Replica", "Simulation", "Storage", "TLS",
-                "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
+                "Node", "NodeCore", "PeerTransport", "Pipeline", "Replica", "Simulation", "Storage",
+                "TLS", "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -432,10 +460,10 @@ let package = Package(
         .tests(
             .api, "GatewayTests",
             uses: [
-                "APITypes", "Access", "COpenAPI", "Edits", "Gateway", "GatewayTesting",
-                "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore",
-                "Replica", "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree",
-                logging,
+                "APITypes", "Access", "AdminResources", "COpenAPI", "DataResources", "Edits",
+                "Gateway", "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute",
+                "Monitoring", "Node", "NodeCore", "Pipeline", "Replica", "Routes", "Simulation",
+                "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
             ]),
         .tests(
             .client, "AviaryKitTests", uses: ["AviaryKit", "CallSimulation"], exclude: ["Traces"]),
@@ -445,23 +473,23 @@ let package = Package(
         .tests(
             .program, "ProxyTests",
             uses: [
-                "APITypes", "AviaryKit", "Gateway", "GatewayTesting", "HTTPServer", "Jute", "Proxy",
+                "APITypes", "AviaryKit", "GatewayTesting", "HTTPServer", "Jute", "Proxy", "Routes",
             ]),
         .tests(
             .program, "SettingsTests",
             uses: [
-                "Access", "Gateway", "Jute", "Node", "NodeCore", "Settings", "Simulation",
+                "Access", "Jute", "Node", "NodeCore", "Pipeline", "Settings", "Simulation",
                 "Storage", "TestSupport", "Text", "Zab",
             ]),
         .tests(
             .program, "SetUpTests",
             uses: [
-                "Access", "DataTools", "Gateway", "Jute", "NodeCore", "SetUp", "Simulation",
-                "Storage", "TLS", "TestSupport", "Text", "Zab", "ZnodeTree", logging,
+                "Access", "DataTools", "Jute", "NodeCore", "SetUp", "Simulation", "Storage", "TLS",
+                "TestSupport", "Text", "Zab", "ZnodeTree", logging,
             ]),
         .tests(
             .program, "MemberTests",
-            uses: ["Access", "Gateway", "SetUp", "Settings", "TestSupport", "aviary"]),
+            uses: ["Access", "Pipeline", "SetUp", "Settings", "TestSupport", "aviary"]),
         .tests(
             .program, "LocalEnsembleTests",
             uses: ["Commands", "Jute", "Settings", "Zab", "aviary", arguments]),
@@ -478,7 +506,7 @@ if Context.environment["AVIARY_MICROBENCHMARKS"] != nil {
         .executableTarget(
             name: "HotPaths",
             dependencies: [
-                "Gateway", "JSON", "Jute", "ZnodeTree",
+                "JSON", "Jute", "ZnodeTree",
                 .product(name: "Benchmark", package: "benchmark"),
             ],
             path: "Benchmarks/HotPaths",

@@ -1,7 +1,6 @@
 // Measures the code that every request uses, one part at a time. Run it with `make bench-micro`.
 
 import Benchmark
-import Gateway
 import JSON
 import Jute
 import Synchronization

@@ -1,5 +1,4 @@
 import APITypes
-import Gateway
 import Jute
 import Simulation
 import Storage

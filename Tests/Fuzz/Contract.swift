@@ -1,5 +1,4 @@
 import Foundation
-import Gateway
 import JSON
 import Simulation
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import Gateway
 import GatewayTesting
 import Simulation
 

@@ -1,9 +1,9 @@
 import Foundation
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Pipeline
 import Simulation
 import Synchronization
 

@@ -23,7 +23,7 @@ class Metric:
 def declared() -> list[Metric]:
     return [
         _metric(code)
-        for file in sorted(ROOT.glob("Sources/API/Gateway/**/*.swift"))
+        for file in sorted(ROOT.glob("Sources/API/**/*.swift"))
         for code in _CALL.split(file.read_text(encoding="utf-8"))[1:]
     ]
 

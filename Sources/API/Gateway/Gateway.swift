@@ -1,18 +1,17 @@
 import APITypes
 package import Access
+import AdminResources
+import DataResources
 import Dispatch
 package import HTTPServer
-import JSON
-import Jute
 package import Logging
 package import Node
 import NodeCore
 import PeerTransport
-import Replica
+package import Pipeline
+import Routes
 package import Storage
 import Synchronization
-import Zab
-import ZnodeTree
 
 /// Serves the HTTP interface of one node.
 ///

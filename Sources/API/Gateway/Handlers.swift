@@ -1,4 +1,8 @@
 import APITypes
+import AdminResources
+import DataResources
+import Pipeline
+import Routes
 
 /// Which resource answers which operation.
 struct Handlers: Sendable {
@@ -7,7 +11,7 @@ struct Handlers: Sendable {
     let outcomes: OutcomesResource
 
     /// There is no `default`, so a route without a handler does not compile.
-    func handler(for name: Resource.Operation.Name) -> Dispatcher.Handler {
+    func handler(for name: Resource.Operation.Name) -> OperationHandler {
         switch name {
         case .readZnode: data.znodeReads.readZnode
         case .putZnode: data.znodeWrites.putZnode
@@ -34,11 +38,15 @@ struct Handlers: Sendable {
         case .readSession: data.sessions.readSession
         case .closeSession: data.sessions.closeSession
         case .keepSessionAlive: data.sessions.keepSessionAlive
-        case .readLock: { [locks = data.locks] call throws(Problem) in try locks.readQueue(.lock, call) }
-        case .acquireLock: { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.lock, call) }
+        case .readLock:
+            { [locks = data.locks] call throws(Problem) in try locks.readQueue(.lock, call) }
+        case .acquireLock:
+            { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.lock, call) }
         case .releaseLock, .resign: data.locks.leaveQueue
-        case .readElection: { [locks = data.locks] call throws(Problem) in try locks.readQueue(.election, call) }
-        case .stand: { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.election, call) }
+        case .readElection:
+            { [locks = data.locks] call throws(Problem) in try locks.readQueue(.election, call) }
+        case .stand:
+            { [locks = data.locks] call throws(Problem) in try locks.joinQueue(.election, call) }
         case .readEvents: data.events.readEvents
         case .readHistory: data.history.readHistory
         case .undo: data.undo.undo

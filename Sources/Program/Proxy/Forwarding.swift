@@ -1,9 +1,9 @@
 import APITypes
 import AviaryKit
-import Gateway
 import HTTPServer
 import JSON
 import Jute
+import Routes
 import Text
 
 /// How one request goes to the nodes, and whether it may go there again.

@@ -1,8 +1,8 @@
 import APITypes
 import AviaryKit
 import Commands
-import Gateway
 import HTTPServer
+import Routes
 import Synchronization
 
 /// Applies the proxy's rules to each request of its port, and starts a task that passes it on.

@@ -1,8 +1,8 @@
 import APITypes
 import AviaryKit
 import Foundation
-import Gateway
 import HTTPServer
+import Routes
 import Synchronization
 
 /// Passes the requests of local programs on to the ensemble, as its rules decide.

@@ -1,9 +1,9 @@
 import APITypes
 import AviaryKit
 import Foundation
-import Gateway
 import HTTPServer
 import JSON
+import Routes
 import TLS
 
 /// Makes the client's response from the result of a call.

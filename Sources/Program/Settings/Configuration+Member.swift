@@ -1,6 +1,6 @@
-import Gateway
 import Glibc
 import Jute
+import Pipeline
 package import Storage
 import Zab
 

@@ -1,7 +1,7 @@
 package import Access
-package import Gateway
 package import Jute
 package import Logging
+package import Pipeline
 package import Storage
 package import TLS
 package import Zab

@@ -1,5 +1,4 @@
 import Access
-import Gateway
 import Zab
 
 extension ConfigurationKey {

@@ -1,6 +1,6 @@
 import Foundation
-import Gateway
 package import Jute
+import Pipeline
 import Storage
 import Text
 package import Zab

@@ -1,4 +1,3 @@
-import Gateway
 import Jute
 import Storage
 package import TLS

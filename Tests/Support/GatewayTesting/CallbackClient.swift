@@ -1,5 +1,5 @@
-import Gateway
 package import HTTPServer
+import Pipeline
 
 /// A client in this process. It never disconnects.
 package struct CallbackClient: HTTPClientHandle {

@@ -7,6 +7,7 @@ import Jute
 import Logging
 package import Node
 import NodeCore
+package import Pipeline
 import Replica
 import Storage
 import Synchronization

@@ -1,7 +1,6 @@
 import Access
 package import ArgumentParser
 import Foundation
-import Gateway
 import JSON
 import Jute
 import Text

@@ -1,6 +1,5 @@
 import Access
 import ArgumentParser
-import Gateway
 
 /// A new line for the file `http.tokens`.
 struct TokensLine {

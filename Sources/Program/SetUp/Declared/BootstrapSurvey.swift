@@ -1,5 +1,4 @@
 import Access
-import Gateway
 import Jute
 
 /// The bootstrap statuses of all declared nodes, and what one of these nodes may do.

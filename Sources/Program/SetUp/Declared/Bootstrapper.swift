@@ -1,7 +1,6 @@
 import Access
 import Commands
 import DataTools
-import Gateway
 import HTTPServer
 import Jute
 package import Logging

@@ -1,6 +1,5 @@
 import Access
 import DataTools
-import Gateway
 import Jute
 import Settings
 import Storage

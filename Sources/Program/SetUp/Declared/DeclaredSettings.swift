@@ -1,9 +1,9 @@
 package import Access
 import AviaryKit
 import Commands
-import Gateway
 package import Jute
 import Node
+import Pipeline
 package import Settings
 import Storage
 package import TLS

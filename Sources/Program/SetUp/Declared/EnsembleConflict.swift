@@ -1,5 +1,4 @@
 package import Access
-import Gateway
 
 /// Decides whether a declared member's ensemble gives way to another one among the declared nodes.
 ///

@@ -1,8 +1,8 @@
 import APITypes
 import Access
-import Gateway
 import HTTPServer
 import Jute
+import Routes
 import Synchronization
 
 /// Answers on the HTTP port of a declared node that is no member at present.

@@ -1,6 +1,6 @@
 import Commands
-import Gateway
 import Jute
+import Pipeline
 import Settings
 import Storage
 import TLS

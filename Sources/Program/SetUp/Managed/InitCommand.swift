@@ -2,10 +2,10 @@ import Access
 package import ArgumentParser
 import Commands
 import Foundation
-import Gateway
 import Jute
 import Node
 import NodeCore
+import Pipeline
 import Settings
 import Storage
 import TLS

@@ -2,7 +2,6 @@ package import ArgumentParser
 import Commands
 import DataTools
 import Foundation
-import Gateway
 import Jute
 import Node
 import NodeCore

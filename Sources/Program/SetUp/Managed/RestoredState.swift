@@ -1,7 +1,6 @@
 import Access
 import Commands
 import DataTools
-import Gateway
 import Jute
 import Node
 import NodeCore

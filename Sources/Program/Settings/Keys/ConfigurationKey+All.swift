@@ -1,7 +1,7 @@
-import Gateway
 import Jute
 import Logging
 import Node
+import Pipeline
 import Storage
 import Text
 

@@ -1,5 +1,5 @@
 import Access
-import Gateway
+import Pipeline
 import TLS
 
 extension ConfigurationKey {

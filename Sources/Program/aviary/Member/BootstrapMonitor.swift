@@ -1,10 +1,10 @@
 import Access
-import Gateway
 import Jute
 import Logging
 import Monitoring
 import Node
 import NodeCore
+import Pipeline
 import SetUp
 import Synchronization
 import TLS

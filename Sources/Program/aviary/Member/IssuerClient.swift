@@ -2,7 +2,6 @@ import Access
 import AviaryKit
 import Commands
 import Foundation
-import Gateway
 import Jute
 import SetUp
 import Storage

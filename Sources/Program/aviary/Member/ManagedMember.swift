@@ -1,9 +1,9 @@
-import Gateway
 import Jute
 import Logging
 import Node
 import NodeCore
 import PeerTransport
+import Pipeline
 import Replica
 import SetUp
 import Settings

@@ -3,6 +3,7 @@ import HTTPServer
 import Jute
 import Logging
 import Node
+import Pipeline
 import SetUp
 import Settings
 

@@ -3,6 +3,7 @@ import Gateway
 import HTTPServer
 import Logging
 import Node
+import Pipeline
 import Settings
 import Storage
 import TLS

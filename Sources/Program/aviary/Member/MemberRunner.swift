@@ -1,7 +1,7 @@
 import CProcess
-import Gateway
 import Logging
 import Node
+import Pipeline
 import SetUp
 import Settings
 

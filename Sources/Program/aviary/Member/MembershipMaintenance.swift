@@ -1,5 +1,6 @@
 import APITypes
 import Access
+import AdminResources
 import Edits
 import Gateway
 import History
@@ -8,6 +9,7 @@ import Logging
 import Monitoring
 import Node
 import NodeCore
+import Pipeline
 import Replica
 import Storage
 import Synchronization

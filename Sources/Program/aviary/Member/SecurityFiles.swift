@@ -6,6 +6,7 @@ import Logging
 import Monitoring
 import Node
 import PeerTransport
+import Pipeline
 import SetUp
 import Settings
 import Storage

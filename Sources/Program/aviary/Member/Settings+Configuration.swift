@@ -3,7 +3,6 @@ private import CDeflate
 import ClientPort
 import ClientProtocol
 import Commands
-import Gateway
 import Glibc
 import HTTPServer
 import Jute
@@ -11,6 +10,7 @@ import Monitoring
 import Node
 import NodeCore
 import PeerTransport
+import Pipeline
 import Replica
 import Settings
 import Storage

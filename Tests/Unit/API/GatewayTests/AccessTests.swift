@@ -7,7 +7,7 @@ import Testing
 
 @testable import APITypes
 @testable import Access
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct OriginCheckTests {
     private func check(

@@ -12,7 +12,7 @@ import Testing
 @testable import APITypes
 @testable import Access
 @testable import Edits
-@testable import Gateway
+@testable import Pipeline
 
 /// Clients with tokens and JWTs, on a node whose access list and clocks a test changes.
 private final class Visitors {

@@ -5,25 +5,32 @@ import Testing
 import Zab
 
 @testable import APITypes
+@testable import AdminResources
+@testable import DataResources
 @testable import Gateway
 @testable import Monitoring
 @testable import Node
+@testable import Pipeline
 
 @Suite struct ClusterWatchTests {
     @Test func `clients that are woken together get the same state`() async throws {
         try await LoneGateway.run { lone in
             let gateway = lone.gateway
-            let first = gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600))
+            let first = gateway.handlers.admin.cluster.watch.recentClusterState(
+                within: .seconds(3_600))
             #expect(
-                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600))
+                    .time
                     == first.time)
             let newer = gateway.handlers.admin.cluster.watch.clusterState()
             #expect(newer.time > first.time)
             #expect(
-                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .seconds(3_600))
+                    .time
                     == newer.time)
             #expect(
-                gateway.handlers.admin.cluster.watch.recentClusterState(within: .zero).time > newer.time)
+                gateway.handlers.admin.cluster.watch.recentClusterState(within: .zero).time
+                    > newer.time)
         }
     }
 

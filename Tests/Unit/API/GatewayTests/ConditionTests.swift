@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 
 @testable import APITypes
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct WriteConditionTests {
     private func condition(

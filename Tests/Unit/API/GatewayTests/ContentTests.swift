@@ -1,8 +1,9 @@
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Pipeline
+import Routes
 import TestSupport
 import Testing
 

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Access
 @testable import Edits
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct DocumentReadTests {
     private let target = "/v1/documents/app"

@@ -1,8 +1,9 @@
-import Gateway
+import DataResources
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Pipeline
 import Testing
 
 @Suite struct EventTests {

@@ -3,7 +3,7 @@ import HTTPServer
 import JSON
 import Testing
 
-@testable import Gateway
+@testable import Routes
 
 /// Rules that must hold for each row of `Resource.all`.
 @Suite struct EveryResourceTests {

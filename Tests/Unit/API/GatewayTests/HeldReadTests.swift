@@ -9,6 +9,8 @@ import Testing
 
 @testable import APITypes
 @testable import Gateway
+@testable import Pipeline
+@testable import Routes
 
 @Suite struct HeldReadTests {
     @Test func `how long a request may wait is stated in either of two ways`() throws {

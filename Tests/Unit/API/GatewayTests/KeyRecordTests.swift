@@ -10,7 +10,7 @@ import ZnodeTree
 
 @testable import APITypes
 @testable import Access
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct KeyRecordTests {
     @Test func `a record has the name and the fingerprint that earlier versions give it`()

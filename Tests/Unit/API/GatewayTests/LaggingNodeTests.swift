@@ -6,6 +6,7 @@ import Jute
 import Logging
 import Node
 import NodeCore
+import Pipeline
 import Replica
 import Storage
 import Synchronization

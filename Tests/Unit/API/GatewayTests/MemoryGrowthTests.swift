@@ -1,4 +1,4 @@
-import Gateway
+import DataResources
 import Node
 import Storage
 import Synchronization

@@ -1,11 +1,11 @@
 import Dispatch
-import Gateway
 import GatewayTesting
 import HTTPServer
 import History
 import JSON
 import Jute
 import Node
+import Pipeline
 import Synchronization
 import Testing
 

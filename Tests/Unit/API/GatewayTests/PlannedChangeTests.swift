@@ -10,7 +10,7 @@ import Testing
 import ZnodeTree
 
 @testable import APITypes
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct PlannedChangeTests {
     let owner = Teams.token("app")

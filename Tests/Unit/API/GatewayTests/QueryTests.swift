@@ -1,6 +1,6 @@
-import Gateway
 import JSON
 import Jute
+import Routes
 import Storage
 import TestSupport
 import Testing

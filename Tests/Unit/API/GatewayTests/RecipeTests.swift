@@ -1,9 +1,9 @@
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
 import Node
+import Pipeline
 import Replica
 import Testing
 import ZnodeTree

@@ -1,8 +1,8 @@
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Pipeline
 import Testing
 import ZnodeTree
 

@@ -5,7 +5,8 @@ import Jute
 import Testing
 
 @testable import Access
-@testable import Gateway
+@testable import Pipeline
+@testable import Routes
 
 @Suite struct RoleTests {
     /// Each token is the name of its owner.

@@ -1,13 +1,14 @@
 import COpenAPI
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Pipeline
 import TestSupport
 import Testing
 
 @testable import APITypes
+@testable import Routes
 
 @Suite struct RouterTests {
     @discardableResult

@@ -7,8 +7,8 @@ import Testing
 import ZnodeTree
 
 @testable import APITypes
+@testable import DataResources
 @testable import Edits
-@testable import Gateway
 
 @Suite struct SecretTests {
     let events = "/v1/events?path=/app&scope=subtree&since=oldest&include=value,previous"

@@ -10,7 +10,9 @@ import ZnodeTree
 
 @testable import APITypes
 @testable import Access
+@testable import AdminResources
 @testable import Gateway
+@testable import Pipeline
 
 /// The invariants of docs/internals/zookeeper/semantics.md, "Slots", as far as a node keeps them.
 @Suite struct SlotTests {

@@ -5,6 +5,7 @@ import HTTPServer
 import JSON
 import Jute
 import Node
+import Pipeline
 import Testing
 
 @Suite struct SnapshotResourceTests {

@@ -3,7 +3,7 @@ import Jute
 import Testing
 import ZnodeTree
 
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct StatFormTests {
     @Test func `the longest stat fits into its buffer`() throws {

@@ -5,6 +5,7 @@ import Testing
 
 @testable import Access
 @testable import Gateway
+@testable import Pipeline
 
 @Suite struct TeamTests {
     let owner = Teams.token("app")

@@ -1,7 +1,7 @@
 import APITypes
 import Testing
 
-@testable import Gateway
+@testable import DataResources
 
 @Suite struct TreeBudgetTests {
     private let budget = TreeBudget(maxBytes: 130)

@@ -1,4 +1,3 @@
-import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON

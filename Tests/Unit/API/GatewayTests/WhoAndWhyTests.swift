@@ -1,7 +1,7 @@
 import Jute
 import Testing
 
-@testable import Gateway
+@testable import Pipeline
 
 @Suite struct WhoAndWhyTests {
     @Test(

@@ -1,6 +1,6 @@
 import APITypes
-import Gateway
 import HTTPServer
+import Routes
 import Testing
 
 @testable import AviaryKit

@@ -1,4 +1,3 @@
-import Gateway
 import Jute
 import Testing
 

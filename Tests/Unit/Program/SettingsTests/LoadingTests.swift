@@ -1,7 +1,7 @@
-import Gateway
 import Jute
 import Node
 import NodeCore
+import Pipeline
 import Storage
 import Testing
 import Zab

@@ -1,6 +1,6 @@
 import Logging
 
-@testable import Gateway
+@testable import Pipeline
 
 extension AdmissionControl {
     convenience init(_ context: GatewayContext) {

@@ -5,6 +5,7 @@ import Jute
 import Logging
 import Node
 import NodeCore
+import Pipeline
 import Replica
 import Storage
 import Synchronization

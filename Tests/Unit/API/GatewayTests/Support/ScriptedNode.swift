@@ -4,6 +4,7 @@ import History
 import Jute
 import Logging
 import Monitoring
+import Pipeline
 import Simulation
 import Storage
 import Synchronization

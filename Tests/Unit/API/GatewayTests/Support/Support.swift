@@ -1,7 +1,7 @@
-import Gateway
 import GatewayTesting
 import HTTPServer
 import Jute
+import Routes
 import TestSupport
 
 @testable import APITypes

@@ -1,0 +1,65 @@
+package import APITypes
+import Access
+import Edits
+import HTTPServer
+import JSON
+import Jute
+package import Pipeline
+import Routes
+import Text
+
+/// `PUT` and `PATCH /v1/documents/{path}`.
+package struct DocumentWrites: Sendable {
+    let editor: EditRunner
+    let cache: RenderingCache
+
+    package func writeDocument(_ call: Call) throws(Problem) -> Reply {
+        try SystemPath.requireOrdinary(call.path)
+        let isDryRun = try call.query.flag("dryRun")
+        call.setAuditSubject(subtree: call.path, isDryRun: isDryRun)
+        let values = try call.query.choice("values", Document.Values.self)
+        guard values != .text else {
+            throw Problem(
+                .badParameter,
+                "values=text is only a view for reading. A write keeps the types of its JSON, so leave the parameter out, or send values=exact."
+            )
+        }
+        let mayDelete = try call.query.flag("prune", default: true)
+        let condition = try ReadCondition(headers: call.headers)
+        if case .tags = condition.ifNoneMatch {
+            throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
+        }
+        let change = DocumentChange(
+            path: call.path, document: try Self.parse(call.request.body),
+            merges: call.method == .patch,
+            acl: try Self.acl(call), ifMatch: condition.ifMatch,
+            mustBeMissing: condition.ifNoneMatch != nil,
+            isDryRun: isDryRun, mayDelete: mayDelete, statesExact: values != nil,
+            render: cache.rendering)
+        return editor.answer(call, for: .apply, isDryRun: isDryRun, change.plan)
+    }
+
+    private static func acl(_ call: Call) throws(Problem) -> [ACL]? {
+        guard let text = try call.query.text("acl", isASCII: false) else { return nil }
+        let list: JSONValue
+        do {
+            list = try JSONParser.parse(Array(text.utf8))
+        } catch {
+            throw Problem(.badACL, "The parameter acl is not JSON: \(error).")
+        }
+        return try call.resolveACL(ACL.parseList(list))
+    }
+
+    private static func parse(_ body: [UInt8]) throws(Problem)
+        -> Document
+    {
+        do {
+            return try Document(json: TextDecoder.utf8(of: body))
+        } catch {
+            throw error.isLimit
+                ? Problem(.documentTooLarge)
+                : Problem(encodingOf: body)
+                    ?? Problem(.badRequest, "The body is not a JSON document: \(error).")
+        }
+    }
+}
