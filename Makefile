@@ -286,12 +286,8 @@ embedded-files:
 lint: ## Run the linters and the type checkers of all languages.
 	@scripts/require-swift
 	swift format lint --strict --parallel -r $(SOURCES)
-	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
-	# grep ends with 1 only if it has read every folder, and found nothing.
-	grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
-		Sources/{Persistence/History,Member/NodeCore,Consensus/{Replica,Zab,ClientProtocol}} &&
-		exit 1 || (($$? == 1))
 	scripts/lint
+	scripts/check-layers
 	scripts/check-references
 
 format: ## Format the Swift and Python sources.
