@@ -156,7 +156,8 @@ package final class Gateway: HTTPHandler {
     }
 
     package func isEssential(_ head: HTTPRequestHead) -> Bool {
-        !Resource.traits(of: head).isDisjoint(with: [.essential, .renews])
+        let traits = Resource.traits(of: head)
+        return traits.contains(.essential) || traits.contains(.renews)
     }
 
     package func onlyReads(_ head: HTTPRequestHead) -> Bool {

@@ -91,7 +91,8 @@ extension Resource {
         }
 
         func applies(to target: PathParameter) -> Bool {
-            guard !traits.isDisjoint(with: [.onEntry, .onQueue]), case .path(let path) = target
+            guard traits.contains(.onEntry) || traits.contains(.onQueue),
+                case .path(let path) = target
             else { return true }
             return traits.contains(EntryName.isShared(path.name) == nil ? .onQueue : .onEntry)
         }

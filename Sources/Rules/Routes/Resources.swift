@@ -47,7 +47,7 @@ extension Resource {
         Resource(
             "/v1/acl/{path}", metric: "acl",
             .get(
-                .readACL, parameters: ["consistency", "maxStale", "wait"], traits: .waits
+                .readACL, parameters: ["consistency", "maxStale", "wait"], traits: [.waits]
             ),
             .put(.putACL, parameters: ["version"], traits: [.json, .audited, .fenced])),
         Resource(
@@ -67,13 +67,13 @@ extension Resource {
                 traits: [.json, .unconditional, .onlyReads])),
         Resource(
             "/v1/outcomes/{key}", metric: "outcomes",
-            .get(.readOutcome, traits: .unconditional),
+            .get(.readOutcome, traits: [.unconditional]),
             .delete(.cancelKey, traits: [.unconditional, .repeatable])),
         Resource(
             "/v1/quotas/{path}", metric: "quotas",
             .get(
                 .readQuota, parameters: ["consistency", "maxStale"],
-                traits: .unconditional),
+                traits: [.unconditional]),
             .put(
                 .putQuota,
                 traits: [.fenced, .json, .administrative, .unconditional]),
@@ -96,7 +96,7 @@ extension Resource {
             "/v1/targets/{path}", metric: "targets",
             .get(
                 .readTargets, parameters: ["consistency", "maxStale"],
-                traits: .unconditional)),
+                traits: [.unconditional])),
 
         // MARK: Coordination
 
@@ -104,7 +104,7 @@ extension Resource {
             "/v1/sessions", metric: "sessions",
             .get(
                 .listSessions, parameters: ["consistency", "maxStale"],
-                traits: .administrative),
+                traits: [.administrative]),
             .post(
                 .openSession,
                 traits: [.json, .unconditional, .opensSession, .repeatable])),
@@ -187,12 +187,12 @@ extension Resource {
                 traits: [.open, .essential, .probe, .readiness])),
         Resource(
             "/metrics", metric: "metrics",
-            .get(.readMetrics, traits: .essential)),
+            .get(.readMetrics, traits: [.essential])),
         Resource(
             "/v1/node", metric: "node",
             .get(.readNode, traits: [.forMembers, .essential])),
         Resource(
-            "/v1/whoami", metric: "whoami", .get(.whoAmI, traits: .open)
+            "/v1/whoami", metric: "whoami", .get(.whoAmI, traits: [.open])
         ),
         Resource(
             "/v1/cluster", metric: "cluster",
@@ -200,7 +200,7 @@ extension Resource {
         ),
         Resource(
             "/v1/cluster/timeline", metric: "timeline",
-            .get(.readTimeline, parameters: ["since", "until"], traits: .forMembers)),
+            .get(.readTimeline, parameters: ["since", "until"], traits: [.forMembers])),
         Resource(
             "/v1/cluster/members", metric: "members",
             .get(.listMembers, parameters: ["consistency"]),
@@ -210,7 +210,7 @@ extension Resource {
             .patch(
                 .changeMember, parameters: ["force"],
                 traits: [.json, .administrative]),
-            .delete(.removeMember, parameters: ["force"], traits: .administrative)),
+            .delete(.removeMember, parameters: ["force"], traits: [.administrative])),
         Resource(
             "/v1/cluster/leadership", metric: "leadership",
             .post(
@@ -302,10 +302,10 @@ extension Resource {
             .get(.downloadSnapshot, traits: [.administrative, .audited])),
         Resource(
             "/v1/recovery", metric: "recovery",
-            .get(.getRecovery, traits: .administrative)),
+            .get(.getRecovery, traits: [.administrative])),
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
-            .get(.getRecoveryReport, traits: .administrative)),
+            .get(.getRecoveryReport, traits: [.administrative])),
         Resource(
             "/v1/recovery/tree", metric: "recovery-tree",
             .get(
@@ -319,7 +319,7 @@ extension Resource {
             "/v1/problems/{code}", metric: "problems", .get(.explainProblem)),
         Resource(
             "/commands/{name}", metric: "commands",
-            .get(.runCommand, traits: .unconditional)),
+            .get(.runCommand, traits: [.unconditional])),
         Resource(
             "/", metric: "dashboard",
             .get(.readDashboard, traits: [.open, .file])),
@@ -350,7 +350,7 @@ extension Resource {
     ) -> Resource {
         Resource(
             address, metric: metric,
-            .get(read, parameters: ["consistency", "maxStale", "wait"], traits: .waits),
+            .get(read, parameters: ["consistency", "maxStale", "wait"], traits: [.waits]),
             .post(join, parameters: ["wait"], traits: [.waits, .json, .unconditional, .onQueue]),
             .delete(leave, traits: [.unconditional, .onEntry, .repeatable]))
     }

@@ -30,12 +30,13 @@ package struct RouteSummary: Sendable {
         acceptsKey = traits.contains(.keyed)
         onlyReads = method == .get || method == .options || traits.contains(.onlyReads)
         uploads = traits.contains(.uploads)
-        isImpersonal = !traits.isDisjoint(with: [.file, .probe])
+        isImpersonal = traits.contains(.file) || traits.contains(.probe)
         isProbe = resource?.traits.contains(.probe) == true
         opensSession = resource?.traits.contains(.opensSession) == true
         isRepeatable = traits.contains(.repeatable)
         hasCursor = traits.contains(.continues)
-        mayTakeLong = !traits.isDisjoint(with: [.administrative, .planned, .walks])
+        mayTakeLong =
+            traits.contains(.administrative) || traits.contains(.planned) || traits.contains(.walks)
         // The node refuses a malformed wait at once.
         wait =
             traits.contains(.waits)

@@ -214,7 +214,7 @@ package final class Dispatcher: Sendable {
     private func run(
         _ operation: Resource.Operation, _ call: Call
     ) throws(Problem) -> Reply {
-        if !operation.traits.isDisjoint(with: [.json, .uploads]) {
+        if operation.traits.contains(.json) || operation.traits.contains(.uploads) {
             try ZnodeBody.checkEncoding(call.headers)
         }
         if operation.traits.contains(.unconditional) { try call.refuseConditions() }

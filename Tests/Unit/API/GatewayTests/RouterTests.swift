@@ -52,6 +52,12 @@ import Testing
         #expect(Set(labels).count == labels.count)
     }
 
+    @Test(arguments: Resource.Trait.allCases)
+    func `each trait has a bit of its own`(trait: Resource.Trait) {
+        let traits: Resource.Traits = [trait]
+        #expect(Resource.Trait.allCases.filter(traits.contains) == [trait])
+    }
+
     @Test func `each name has one operation, and is its operationId`() throws {
         let names = Resource.all.flatMap { $0.operations.map(\.name) }
         #expect(names == Resource.Operation.Name.allCases)
