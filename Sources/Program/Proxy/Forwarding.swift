@@ -53,7 +53,7 @@ struct Forwarding: Sendable {
             throw problem
         }
         // The proxy does not say which node it asks.
-        if KnownNodes.routesOfOneNode.contains(where: route.address.hasPrefix) {
+        if route.isOfOneNode {
             let urls = members().map { "\($0)" }.joined(separator: ", ")
             throw Problem(
                 .forbidden, "This concerns one node, so ask it without the proxy: \(urls).")

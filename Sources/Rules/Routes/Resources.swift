@@ -187,7 +187,7 @@ extension Resource {
                 traits: [.open, .essential, .probe, .readiness])),
         Resource(
             "/metrics", metric: "metrics",
-            .get(.readMetrics, traits: [.essential])),
+            .get(.readMetrics, traits: [.essential, .ofOneNode])),
         Resource(
             "/v1/node", metric: "node",
             .get(.readNode, traits: [.forMembers, .essential])),
@@ -302,24 +302,24 @@ extension Resource {
             .get(.downloadSnapshot, traits: [.administrative, .audited])),
         Resource(
             "/v1/recovery", metric: "recovery",
-            .get(.getRecovery, traits: [.administrative])),
+            .get(.getRecovery, traits: [.administrative, .ofOneNode])),
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
-            .get(.getRecoveryReport, traits: [.administrative])),
+            .get(.getRecoveryReport, traits: [.administrative, .ofOneNode])),
         Resource(
             "/v1/recovery/tree", metric: "recovery-tree",
             .get(
                 .exportHeldTree,
-                traits: [.administrative, .unconditional, .audited])),
+                traits: [.administrative, .unconditional, .audited, .ofOneNode])),
         Resource(
             "/v1/recovery/flag", metric: "recovery-flag",
-            .put(.raiseRecoveryFlag, traits: [.json, .administrative])),
+            .put(.raiseRecoveryFlag, traits: [.json, .administrative, .ofOneNode])),
         Resource("/v1/openapi.json", metric: "openapi", .get(.readOpenAPI)),
         Resource(
             "/v1/problems/{code}", metric: "problems", .get(.explainProblem)),
         Resource(
             "/commands/{name}", metric: "commands",
-            .get(.runCommand, traits: [.unconditional])),
+            .get(.runCommand, traits: [.unconditional, .ofOneNode])),
         Resource(
             "/", metric: "dashboard",
             .get(.readDashboard, traits: [.open, .file])),

@@ -11,6 +11,7 @@ package struct RouteSummary: Sendable {
     /// Whether it is a file of the dashboard or a health check, which is the same for every client.
     package let isImpersonal: Bool
     package let isProbe: Bool
+    package let isOfOneNode: Bool
     package let opensSession: Bool
     /// Whether a second copy of this write does no harm.
     package let isRepeatable: Bool
@@ -32,6 +33,7 @@ package struct RouteSummary: Sendable {
         uploads = traits.contains(.uploads)
         isImpersonal = traits.contains(.file) || traits.contains(.probe)
         isProbe = resource?.traits.contains(.probe) == true
+        isOfOneNode = resource?.traits.contains(.ofOneNode) == true
         opensSession = resource?.traits.contains(.opensSession) == true
         isRepeatable = traits.contains(.repeatable)
         hasCursor = traits.contains(.continues)

@@ -84,6 +84,8 @@ extension Resource {
         case walks
         /// Says `down` to a client whose token the node cannot check yet; see `UncheckedStatus`.
         case tellsCondition
+        /// Another node would answer differently, so only the node that the user names may be asked.
+        case ofOneNode
 
         fileprivate var bit: UInt64 { 1 << rawValue }
     }

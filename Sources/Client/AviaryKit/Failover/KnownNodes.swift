@@ -7,7 +7,7 @@ package struct KnownNodes: Sendable {
     enum Rank: Comparable { case configured, learned, departed }
 
     /// The requests that another node would answer differently.
-    package static let routesOfOneNode: [String] = ["/metrics", "/commands", "/v1/recovery"]
+    private static let routesOfOneNode: [String] = ["/metrics", "/commands", "/v1/recovery"]
 
     let configured: [Endpoint]
     /// Whether the transport checks the certificates of the nodes.

@@ -218,7 +218,8 @@ public struct AviaryRequest: Sendable {
     var isPlanned: Bool {
         method != .GET
             && (target.contains("recursive=true")
-                || ["/v1/documents", "/v1/undo", "/v1/forget"].contains(where: target.hasPrefix))
+                || ["/v1/documents", "/v1/copies", "/v1/undo", "/v1/forget"].contains(
+                    where: target.hasPrefix))
     }
 
     package func ending(at deadline: ContinuousClock.Instant?) -> Self {

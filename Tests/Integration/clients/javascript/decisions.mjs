@@ -28,6 +28,14 @@ for (const each of JSON.parse(readFileSync(new URL('../../client_contract/known_
   })
 }
 
+test('a learned node is asked for everything but the routes of one node', () => {
+  const read = path => JSON.parse(readFileSync(new URL(path, import.meta.url)))
+  const known = new KnownNodes(['https://a:1'], inNode)
+  known.note('https://a:1', 200, new Map([['aviary-members', 't1 https://a:1 https://b:1']]))
+  const refused = Object.keys(read('../../../../openapi/aviary.json').paths).filter(route => !known.mayAsk('https://b:1', route))
+  assert.deepEqual(refused.sort(), read('../../client_contract/routes_of_one_node.json').sort())
+})
+
 test('a learned node renews a session only if the configured one fails', () => {
   const [a, b, c] = [...'abc'].map(name => `https://${name}:1`)
   const known = new KnownNodes([a], inNode)

@@ -34,4 +34,12 @@ def test_a_learned_node_renews_a_session_only_if_the_configured_one_fails():
         assert plan.next(4).node == node
         if number != 2:
             plan.confirmed(node)
-    assert known.may_ask(b, "/v1/znodes/a") and not known.may_ask(b, "/v1/recovery")
+
+
+def test_a_learned_node_is_asked_for_everything_but_the_routes_of_one_node():
+    listed = ROOT / "Tests/Integration/client_contract/routes_of_one_node.json"
+    routes = json.loads((ROOT / "openapi/aviary.json").read_text())["paths"]
+    known = KnownNodes(["https://a:1"], is_verified=True)
+    known.note("https://a:1", 200, {"aviary-members": "t1 https://a:1 https://b:1"})
+    refused = {route for route in routes if not known.may_ask("https://b:1", route)}
+    assert refused == set(json.loads(listed.read_text()))
