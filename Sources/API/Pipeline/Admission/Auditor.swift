@@ -82,7 +82,7 @@ package final class Auditor: Sendable {
                 let parameters = query.split(separator: UInt8(ascii: "&"))
                 json.member("query", Self.auditText(Array(parameters.joined(separator: "&".utf8))))
             }
-            if let subject = call?.subject.withLock({ $0 }) {
+            if let subject = call?.notes.subject.withLock({ $0 }) {
                 json.member("subtree", Self.auditText(subject.subtree.bytes))
                 if let source = subject.movedFrom {
                     json.member("movedFrom", Self.auditText(source.bytes))
@@ -105,7 +105,7 @@ package final class Auditor: Sendable {
         let isChange = operation.method != .get && !operation.traits.contains(.onlyReads)
         if operation.traits.contains(.audited)
             || isChange && operation.traits.contains(.administrative)
-            || call.actsForOwner.load(ordering: .relaxed) && isChange
+            || call.notes.actsForOwner.load(ordering: .relaxed) && isChange
         {
             // Other clients may change ACLs too, but must not be able to fill this log.
             if call.credentials.role == .admin { return .administration }

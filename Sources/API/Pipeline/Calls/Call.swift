@@ -8,7 +8,7 @@ package import Routes
 import Synchronization
 import Text
 
-/// A request whose head has been parsed and checked.
+/// A request whose head has been parsed and checked. Only its `notes` change.
 ///
 /// This is a class, because many closures keep the request. A struct would be copied into each
 /// closure, and one copy takes longer than most steps of a request.
@@ -27,9 +27,6 @@ package final class Call: Sendable {
     /// The header `Idempotency-Key`.
     package let key: IdempotencyKey?
     let message: WriteMessage?
-    /// Whether the request has looked for the record of its key; see
-    /// `OutcomesResource.deferRefusalUntilKeyChecked`.
-    let isKeyChecked = Atomic(false)
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.
     package let wait: Duration?
@@ -38,19 +35,10 @@ package final class Call: Sendable {
     /// When the time is over that the client has allowed. Nil if the client has stated no limit, or
     /// if the request may wait. Each step of the request then has the whole `timeout`.
     private let deadline: Uptime?
-    /// For reads: the age of the served state just before it was read; see `StateAge`.
-    let age = Mutex<Duration?>(nil)
     package let client: any HTTPClientHandle
-    /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
-    let actsForOwner = Atomic(false)
-    /// What the audit line of a planned change says besides the URL.
-    let subject = Mutex<(subtree: ZnodePath, movedFrom: ZnodePath?, isDryRun: Bool)?>(nil)
     /// When the body was complete.
     package let receivedAt: Uptime
-    /// When the request began to wait for other members; nil if it has not.
-    let askedAt = Mutex<Uptime?>(nil)
-    /// The memory for the answer to a transaction.
-    let answerMemory = Mutex(AnswerReservation.nothing)
+    let notes: CallNotes = CallNotes()
     /// Keeps the session alive until the request is over.
     private let use: SessionUse?
     private let share: RequestBudget.Share
@@ -129,7 +117,7 @@ package final class Call: Sendable {
     @discardableResult
     package func markQuorumWaitStart() -> Uptime {
         let now = Uptime.now
-        askedAt.withLock { $0 = $0 ?? now }
+        notes.askedAt.withLock { $0 = $0 ?? now }
         return now
     }
 
@@ -170,15 +158,15 @@ package final class Call: Sendable {
     /// The answer to a write is always sent, so its memory is reserved before the write.
     func reserveAnswer(bytes: Int) throws(Problem) {
         // A request can be planned a second time.
-        answerMemory.withLock { $0 = .nothing }
+        notes.answerMemory.withLock { $0 = .nothing }
         guard let memory = client.reserveAnswer(bytes: bytes) else {
             throw Problem(.overloaded, "The node has no memory for the answer to this transaction.")
         }
-        answerMemory.withLock { $0 = memory }
+        notes.answerMemory.withLock { $0 = memory }
     }
 
     package func setAuditSubject(subtree: ZnodePath, movedFrom: ZnodePath? = nil, isDryRun: Bool) {
-        subject.withLock { $0 = (subtree, movedFrom, isDryRun) }
+        notes.subject.withLock { $0 = (subtree, movedFrom, isDryRun) }
     }
 
     /// Ends a long request whose client has lost the rights with which the request began.
@@ -190,7 +178,7 @@ package final class Call: Sendable {
     /// the client does not own.
     package func requireAdministrator() throws(Problem) {
         try credentials.require(.admin)
-        actsForOwner.store(true, ordering: .relaxed)
+        notes.actsForOwner.store(true, ordering: .relaxed)
     }
 
     /// Refuses a request that has one of the headers `names`.

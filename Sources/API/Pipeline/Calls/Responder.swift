@@ -189,7 +189,7 @@ package final class Responder: Sendable {
         if case .dropped = call.message {
             response.headers.add("Aviary-Warning", WriteMessage.warning)
         }
-        if let age = call.age.withLock({ $0 }) {
+        if let age = call.notes.age.withLock({ $0 }) {
             response.headers.add("Aviary-Age-Ms", atMost: 20) { $0.put(decimal: age.milliseconds) }
         }
         if call.wait == nil {

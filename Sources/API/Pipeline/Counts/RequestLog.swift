@@ -61,7 +61,7 @@ package final class RequestLog: Sendable {
     /// quorum. `work` is the rest, including the time in this node's queues.
     private static func slowestStage(of call: Call) -> (name: String, time: Duration) {
         let end = Uptime.now
-        let asked = call.askedAt.withLock { $0 } ?? end
+        let asked = call.notes.askedAt.withLock { $0 } ?? end
         let stages = [
             ("receive", call.receivedAt - call.request.head.receivedAt),
             ("work", asked - call.receivedAt), ("quorum", end - asked),

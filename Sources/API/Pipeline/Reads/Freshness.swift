@@ -80,7 +80,7 @@ package final class Freshness: Sendable {
     }
 
     /// Called just before a request reads the served state.
-    package func recordStateAge(_ call: Call) { call.age.withLock { $0 = age } }
+    package func recordStateAge(_ call: Call) { call.notes.age.withLock { $0 = age } }
 
     private var age: Duration? { node.roleSummary.isOnlyVoter ? .zero : stateAge.value }
 

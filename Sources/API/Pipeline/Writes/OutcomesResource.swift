@@ -21,7 +21,7 @@ package struct OutcomesResource: Sendable {
     /// - Returns: Nil if the request has no key, or if this node has no record of its write.
     func replayIfDuplicate(_ call: Call) -> Reply? {
         guard let key = call.key, case .used(let record) = state(of: key) else { return nil }
-        call.isKeyChecked.store(true, ordering: .relaxed)
+        call.notes.isKeyChecked.store(true, ordering: .relaxed)
         return replayOnQueue(record, call)
     }
 
@@ -33,7 +33,7 @@ package struct OutcomesResource: Sendable {
     func deferRefusalUntilKeyChecked(_ problem: Problem, _ call: Call) -> Reply? {
         let dependsOnState = !problem.code.isRetryable || problem.code == .contended
         guard let key = call.key, dependsOnState, problem.outcome == .notApplied,
-            !call.isKeyChecked.exchange(true, ordering: .relaxed)
+            !call.notes.isKeyChecked.exchange(true, ordering: .relaxed)
         else { return nil }
         return .current { () throws(Problem) in
             switch state(of: key) {
