@@ -1,5 +1,3 @@
-import JSON
-
 /// Base64 with `-` and `_`, and without padding (RFC 7515, section 2).
 package enum Base64URL {
     package static func encode(_ data: [UInt8]) -> String {
