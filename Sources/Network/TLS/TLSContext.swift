@@ -35,12 +35,12 @@ package final class TLSContext: Sendable {
     typealias Contents = [String: [UInt8]]
 
     private struct State {
-        var credentials: Credentials
+        var credentials: TLSCredentials
         /// What the last attempt has read, even if it could not be used.
         var lastRead: Result<Contents, TLSError>
         var isLastUnused: Bool = false
         /// What `lastRead` contains, while the caller's check refuses it.
-        var refused: Credentials?
+        var refused: TLSCredentials?
     }
 
     private let settings: Settings
@@ -53,7 +53,8 @@ package final class TLSContext: Sendable {
         self.rules = rules
         let contents = try TLSContext.read(settings)
         state = Mutex(
-            State(credentials: try Credentials(settings, contents), lastRead: .success(contents)))
+            State(credentials: try TLSCredentials(settings, contents), lastRead: .success(contents))
+        )
     }
 
     private init(_ settings: Settings, _ state: State) {
@@ -70,7 +71,7 @@ package final class TLSContext: Sendable {
             State(credentials: other.credentials, lastRead: .failure(unread), isLastUnused: true))
     }
 
-    var credentials: Credentials { state.withLock { $0.credentials } }
+    var credentials: TLSCredentials { state.withLock { $0.credentials } }
 
     /// This side's certificate; nil if there is none.
     package var certificate: Certificate? { credentials.certificate }
@@ -105,7 +106,7 @@ package final class TLSContext: Sendable {
             if isNew { (state.isLastUnused, state.refused) = (true, nil) }
             return (isNew, state.refused)
         }
-        guard let credentials = isNew ? try Credentials(settings, read.get()) : refused else {
+        guard let credentials = isNew ? try TLSCredentials(settings, read.get()) : refused else {
             return false
         }
         let new = State(credentials: credentials, lastRead: read)

@@ -44,7 +44,7 @@ package final class TLSSession {
     private let members: TLSProfile?
     private let byName: [String: TLSProfile]
     /// GnuTLS keeps pointers to these, so they must exist as long as the session.
-    private var credentials: [Credentials]
+    private var credentials: [TLSCredentials]
     private let rules: PeerRules?
     /// The version of the rules that has last accepted the peer.
     private var acceptedAt: Int?

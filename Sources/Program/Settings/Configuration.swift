@@ -106,7 +106,7 @@ extension Configuration {
 
     /// The messages of the node: the keys that begin with `log.`.
     package struct Output: Sendable {
-        package var format = LogFormat.auto
+        package var format = LogLineFormat.auto
         package var level = Logger.Level.info
         package var slowRequest = Duration.seconds(1)
     }

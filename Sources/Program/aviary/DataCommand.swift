@@ -20,7 +20,7 @@ struct DataCommand: ParsableCommand {
 }
 
 /// The data directory or snapshot file to read.
-struct SourceOptions: ParsableArguments {
+struct DataSourceOptions: ParsableArguments {
     @Argument(help: "A data directory, or a snapshot file.")
     var directory: String
 
@@ -37,7 +37,7 @@ extension DataCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show what a data directory contains.")
 
-        @OptionGroup var source: SourceOptions
+        @OptionGroup var source: DataSourceOptions
 
         @Flag(help: "As JSON.")
         var json = false
@@ -59,7 +59,7 @@ extension DataCommand {
                 problems, and 2 if the directory cannot be read.
                 """)
 
-        @OptionGroup var source: SourceOptions
+        @OptionGroup var source: DataSourceOptions
 
         @Flag(help: "As JSON.")
         var json = false
@@ -82,7 +82,7 @@ extension DataCommand {
                 scheduled backups, the newest one is restored.
                 """)
 
-        @OptionGroup var source: SourceOptions
+        @OptionGroup var source: DataSourceOptions
 
         @Option(
             help: "The moment: \(HistoryPoint.forms). Without it: the newest state.",

@@ -11,7 +11,7 @@ struct CallTrace {
         lines.append(Self.seconds(time) + " " + text.replacingOccurrences(of: "\n", with: " |"))
     }
 
-    mutating func add(_ exchange: Exchange) {
+    mutating func add(_ exchange: RecordedExchange) {
         let request = exchange.request
         if let key = request.sentKey {
             addAlias(for: key.name, prefix: "key")

@@ -3,7 +3,7 @@ import Simulation
 import Synchronization
 
 /// One request of the client, and what has become of it.
-struct Exchange {
+struct RecordedExchange {
     let request: Request
     let host: String
     let patience: Duration
@@ -19,7 +19,7 @@ struct RecordedCall {
     let kind: CallKind
     let target: String
     let duration: Duration
-    let exchanges: [Exchange]
+    let exchanges: [RecordedExchange]
     let result: Result<Answer, AviaryError>
 }
 
@@ -31,7 +31,7 @@ package final class VirtualWorld: AviaryTransport {
         var world: WorldState
         var trace: CallTrace?
         var callCount: Int = 0
-        var exchanges: [Exchange] = []
+        var exchanges: [RecordedExchange] = []
     }
 
     private let origin: ContinuousClock.Instant = .now
@@ -125,7 +125,7 @@ package final class VirtualWorld: AviaryTransport {
             let reply = state.world.exchange(
                 request, at: endpoint.host, with: incident, patience: patience)
             let answer: Answer? = if case .success(let answer) = reply { answer } else { nil }
-            let exchange = Exchange(
+            let exchange = RecordedExchange(
                 request: request, host: endpoint.host, patience: patience, incident: incident,
                 isAtStranger: isAtStranger,
                 sentAt: sentAt, endedAt: state.world.time, answer: answer)

@@ -88,7 +88,8 @@ package struct DocumentPoller: Sendable {
 
     private func conditionalRequest(_ read: Request) -> Request {
         read.with(header: "If-None-Match", known?.tag).with(
-            header: "Accept", known?.text.map { _ in MergePatch.mediaType + ", application/json" })
+            header: "Accept",
+            known?.text.map { _ in ReceivedPatch.mediaType + ", application/json" })
     }
 
     private mutating func handleAnswer(_ answer: Answer) throws(AviaryError) -> Answer? {
@@ -98,11 +99,11 @@ package struct DocumentPoller: Sendable {
         let base = known?.text
         reset()
         let tag = try answer.requiredTag()
-        if answer.header("Content-Type")?.hasPrefix(MergePatch.mediaType) == true {
+        if answer.header("Content-Type")?.hasPrefix(ReceivedPatch.mediaType) == true {
             guard let base else {
                 throw AviaryError(.other, "the answer is a patch, though none was requested")
             }
-            do { answer.body = try MergePatch.apply(answer.body, to: base) } catch {
+            do { answer.body = try ReceivedPatch.apply(answer.body, to: base) } catch {
                 client.report("a patch cannot be used (\(error)); reading the whole document")
                 return nil
             }

@@ -15,11 +15,11 @@ import Testing
     func `a patch gives the text of the whole document`(old: String, patch: String, new: String)
         throws
     {
-        #expect(try MergePatch.apply(Array(patch.utf8), to: Array(old.utf8)) == Array(new.utf8))
+        #expect(try ReceivedPatch.apply(Array(patch.utf8), to: Array(old.utf8)) == Array(new.utf8))
     }
 
     static func patch(_ body: String) -> Script.Reply {
-        .state(body, zxid: 2, type: MergePatch.mediaType)
+        .state(body, zxid: 2, type: ReceivedPatch.mediaType)
     }
 
     static let change = patch(#"{"n":2}"#)

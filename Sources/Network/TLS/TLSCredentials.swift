@@ -4,7 +4,7 @@ internal import CGnuTLS
 ///
 /// `@unchecked Sendable` is correct: nothing changes after `init`, and GnuTLS allows many threads
 /// to share credentials and priorities.
-final class Credentials: @unchecked Sendable {
+final class TLSCredentials: @unchecked Sendable {
     private var keys: gnutls_certificate_credentials_t?
     private var priorities: gnutls_priority_t?
     private(set) var certificate: Certificate?
@@ -19,7 +19,8 @@ final class Credentials: @unchecked Sendable {
 
     init(_ settings: TLSContext.Settings, _ contents: TLSContext.Contents) throws(TLSError) {
         let versions = settings.versions.map { "+VERS-\($0.rawValue)" }.sorted(by: >)
-        let text = "NORMAL:-VERS-ALL:\(versions.joined(separator: ":")):\(Credentials.algorithms)"
+        let text =
+            "NORMAL:-VERS-ALL:\(versions.joined(separator: ":")):\(TLSCredentials.algorithms)"
         try check(gnutls_priority_init(&priorities, text, nil), "the list of TLS algorithms")
         try check(gnutls_certificate_allocate_credentials(&keys), "TLS")
         // GnuTLS checks a stapled OCSP response with a key from the peer's chain, even if the chain

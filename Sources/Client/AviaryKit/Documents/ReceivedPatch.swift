@@ -2,7 +2,7 @@
 /// spelled, so the result is what the node would have sent as a whole.
 ///
 /// - Source: RFC 7396.
-enum MergePatch {
+enum ReceivedPatch {
     static let mediaType: String = "application/merge-patch+json"
 
     private typealias Text = ArraySlice<UInt8>
