@@ -56,9 +56,12 @@ class Witness:
     def timeline(self):
         return self.node.get("/v1/cluster/timeline").expect(200).json
 
-    def spans(self, node, state):
+    def lane(self, node):
         (lane,) = [each for each in self.timeline()["lanes"] if each["member"] == node.number]
-        return [span for span in lane["spans"] if span["state"] == state]
+        return lane["spans"]
+
+    def spans(self, node, state):
+        return [span for span in self.lane(node) if span["state"] == state]
 
     def status(self):
         return self.node.attempt("status")
@@ -123,6 +126,23 @@ def page(browser):
         opened.on("pageerror", errors.append)
         yield opened
     assert not errors
+
+
+def beginning_of_latest_trouble(witness, members):
+    """The node and the time of the last failure that followed ten seconds without any."""
+    failures = [
+        (span["from"], span["to"], node.number)
+        for node in members
+        for span in witness.spans(node, "down") + witness.spans(node, "held")
+        # A lane may begin before its node has started.
+        if span["from"] > witness.lane(node)[0]["from"]
+    ]
+    began, number = max(
+        (start, -number)
+        for start, _, number in failures
+        if not any(other < start <= end + 10_000 for other, end, _ in failures)
+    )
+    return -number, began
 
 
 def test_a_bad_day_is_told_as_it_happened(busy, page):
@@ -222,12 +242,8 @@ def test_a_bad_day_is_told_as_it_happened(busy, page):
     death = next(span for span in witness.spans(first, "down") if span["to"] > died)
     assert death["from"] == about(died)
     # Which failure began the latest trouble depends on the pauses between the steps.
-    failures = "|".join(
-        f"Node {node.number}at {clock(span['from'])}"
-        for node in busy.members
-        for span in witness.spans(node, "down") + witness.spans(node, "held")
-    )
-    expect(witness.fact("Failed first")).to_contain_text(re.compile(failures))
+    number, began = beginning_of_latest_trouble(witness, busy.members)
+    expect(witness.fact("Failed first")).to_contain_text(f"Node {number}at {clock(began)}")
     assert any(
         frozen - TOLERANCE_MS < span["from"] < thawed for span in witness.spans(second, "down")
     )
