@@ -109,8 +109,7 @@ def test_reads_go_on_after_the_ensemble_has_gone_back(busy, proxy, method, targe
     start(*busy.members)
     proxy.http.request(method, target, body).expect(200)
     assert proxy.http.get(znode("/value", raw=True)).text == "old"
-    # Within a second of its last write, the proxy would use a slot that the ensemble has lost.
-    proxy.http.put(znode("/value"), "newer", Idempotency_Key="after-the-reset").expect(200)
+    proxy.http.put(znode("/value"), "newer").expect(200)
 
 
 def test_reads_go_on_after_a_restore(busy, proxy):

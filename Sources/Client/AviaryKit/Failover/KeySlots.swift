@@ -11,6 +11,8 @@ final class KeySlots: Sendable {
         let key: String
         var number: Int = 0
         let start: ContinuousClock.Instant
+        /// That of the last offer. If it has closed, the ensemble may have been restored.
+        var isConnectionOpen: (@Sendable () -> Bool)?
 
         /// The `Idempotency-Key` for all copies of one write.
         func newHeader() -> String {
@@ -38,7 +40,9 @@ final class KeySlots: Sendable {
         let usable: Slot? = state.withLock { state in
             state.dropAllIfIdle(now: now)
             while let (slot, expiry) = state.free.popLast() {
-                if slot.token == token, now < expiry { return slot }
+                if slot.token == token, now < expiry, slot.isConnectionOpen?() != false {
+                    return slot
+                }
             }
             return nil
         }
@@ -49,6 +53,7 @@ final class KeySlots: Sendable {
     func keepIfOffered(_ slot: Slot, in answer: Answer, now: ContinuousClock.Instant) {
         var next = slot
         next.number += 1
+        next.isConnectionOpen = answer.isConnectionOpen
         guard answer.header("Aviary-Key-Next") == String(next.number) else { return }
         let expiry = slot.start + IdempotencyKeyExpiry.retention(in: answer) / 10
         state.withLock { [next] state in

@@ -47,6 +47,8 @@ public struct AviaryAnswer: Sendable {
     public internal(set) var endpoint: AviaryEndpoint?
     /// Whether an earlier copy of the request has had no clear answer, and may still take effect.
     package var followsLostCopy: Bool = false
+    /// Whether the connection that has brought this answer is still open. Nil if the transport cannot tell.
+    package var isConnectionOpen: (@Sendable () -> Bool)?
     /// When the attempt began that has got this answer.
     var sentAt: ContinuousClock.Instant = .now
 

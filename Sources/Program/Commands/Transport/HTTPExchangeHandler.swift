@@ -135,6 +135,9 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             isKeptAlive = head.isKeepAlive
             answer = Answer(
                 status: Int(head.status.code), headers: Array(head.headers))
+            if isKeptAlive {
+                answer.isConnectionOpen = { [channel = context.channel] in channel.isActive }
+            }
             if request.streamsAnswer { handOverIfStreamed(on: context.channel) }
         case .body(let buffer) where streamedBody != nil:
             streamedBody?.add(buffer)

@@ -33,6 +33,15 @@ import Testing
         #expect(slots.take(token: row.token, now: now).number == 0)
     }
 
+    @Test(arguments: [true, false])
+    func `a slot ends with the connection on which it was offered`(isOpen: Bool) {
+        let (slots, now) = (KeySlots(), ContinuousClock.now)
+        var answer = AviaryAnswer(status: 200, headers: [("Aviary-Key-Next", "1")])
+        answer.isConnectionOpen = { isOpen }
+        slots.keepIfOffered(slots.take(token: nil, now: now), in: answer, now: now)
+        #expect(slots.take(token: nil, now: now).number == (isOpen ? 1 : 0))
+    }
+
     @Test(arguments: [(900, 5), (1_000, 1)])
     func `a batch keeps all its slots unless its answers pause`(pause: Int, kept: Int) {
         let slots = KeySlots()
