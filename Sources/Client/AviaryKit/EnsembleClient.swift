@@ -133,7 +133,7 @@ public final class EnsembleClient: Sendable {
     func formOfWrite(_ stated: DocumentValue.Form?) throws(AviaryError) -> String {
         guard valueForm(stated) == .exact else {
             throw AviaryError(
-                .usage, code: "bad-parameter",
+                .usage, code: .badParameter,
                 "the view text is only for reading; write with values: .exact")
         }
         return DocumentValue.Form.exact.rawValue

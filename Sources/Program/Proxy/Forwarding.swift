@@ -126,7 +126,7 @@ struct Forwarding: Sendable {
     /// whether it waits for that.
     private static func isAboutRequest(_ error: AviaryError) -> Bool {
         guard let status = error.response?.status else { return false }
-        return status < 500 && status != 429 && error.code != "session-moved"
+        return status < 500 && status != 429 && error.knownCode != .sessionMoved
     }
 
     private static func manner(of head: HTTPRequestHead, _ route: RouteSummary, _ query: Query)

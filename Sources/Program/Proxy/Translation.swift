@@ -36,7 +36,7 @@ struct Translation {
     func response(to error: AviaryError) -> HTTPResponse {
         if let refusal = error.response, isWholeTruth(error) { return response(to: refusal) }
         let detail = "Through the proxy: " + error.description.replacing("\n ", with: "")
-        if error.code == "certificate", let withheld,
+        if error.knownCode == .certificate, let withheld,
             error.description.contains(TLSError.refusalByPeer)
         {
             return Problem(

@@ -30,7 +30,7 @@ struct HealthCommand: AsyncParsableCommand {
             let call = SingleRequest(tls: try Self.tlsContext(configuration), checksServer: false)
             _ = try await call.get("/readyz", at: InstalledService.url(of: configuration))
             printAndFlush("ready")
-        } catch let error as AviaryError where error.code == "node-behind" {
+        } catch let error as AviaryError where error.knownCode == .nodeBehind {
             // A supervisor restarts an unhealthy container, which would put the node further behind.
             printAndFlush("synchronized, but behind the quorum")
         } catch {

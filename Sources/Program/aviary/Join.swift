@@ -138,7 +138,7 @@ struct Join: AsyncParsableCommand {
         do {
             members = try await known.add(id, at: address)
         } catch {
-            guard given == nil, error.code == "member-exists" else { throw error }
+            guard given == nil, error.knownCode == .memberExists else { throw error }
             // Another node has just got this number.
             try await Task.sleep(for: .milliseconds(200))
             return try await addObserver()

@@ -79,6 +79,6 @@ extension RecordedCall {
     fileprivate var endingOfWrite: String? {
         guard kind.hasKey else { return nil }
         guard case .failure(let error) = result else { return "ok" }
-        return error.code == "slot-lost" ? error.code : error.outcome.rawValue
+        return error.knownCode == .slotLost ? error.code : error.outcome.rawValue
     }
 }

@@ -35,7 +35,7 @@ struct CallFailure: Error {
             return isHarmless ? .success(answer) : .failure(page(answer, exchange))
         case .success(let answer) where answer.isFromStranger:
             var error = AviaryError(
-                .unavailable, code: "other-ensemble", "it belongs to another ensemble")
+                .unavailable, code: .otherEnsemble, "it belongs to another ensemble")
             error.response = answer
             return .failure(CallFailure(temporary: error, contact: .node))
         case .success(let answer) where answer.status < 400:
@@ -51,7 +51,7 @@ struct CallFailure: Error {
         var failure: CallFailure
         switch cause.stage {
         case .refusedCertificate:
-            let error = AviaryError(.denied, code: "certificate", cause.reason)
+            let error = AviaryError(.denied, code: .certificate, cause.reason)
             return CallFailure(temporary: error, contact: .nothing)
         case .connecting:
             let error = AviaryError(.unavailable, cause.reason)
@@ -93,13 +93,14 @@ struct CallFailure: Error {
         failure.contact = .node
         let error = failure.error
         if error.kind == .outcomeUnknown {
-            failure.error.isTemporary = exchange.request.isRepeatable && error.code != "slot-lost"
+            failure.error.isTemporary =
+                exchange.request.isRepeatable && error.knownCode != .slotLost
         }
         // The write is applied, and another node has its answer.
-        if exchange.request.key != nil, error.code == "node-behind" {
+        if exchange.request.key != nil, error.knownCode == .nodeBehind {
             failure.error.isTemporary = true
         }
-        if error.code == "unauthenticated", error.outcome == .notApplied, exchange.isSigned {
+        if error.knownCode == .unauthenticated, error.outcome == .notApplied, exchange.isSigned {
             failure.refusedToken = exchange.token
         }
         return failure

@@ -272,7 +272,7 @@ struct CallState {
         switch (goal, keyStatus(now)) {
         // A lost slot has no record that a cancellation could use.
         case (.deliver, let key?)
-        where lostCopy != .none && cancelsKey && failure.error.code != "slot-lost":
+        where lostCopy != .none && cancelsKey && failure.error.knownCode != .slotLost:
             failure.error.outcome = .notApplied
             goal = .cancel(failure.error)
             // The last attempt may have been one that is not cut short.
@@ -285,7 +285,7 @@ struct CallState {
                 failure.error.outcome = .unknown
             }
             return follow(persistence.next(after: failure, &context), &context)
-        case (.cancel, _) where failure.error.code == "already-committed":
+        case (.cancel, _) where failure.error.knownCode == .alreadyCommitted:
             goal = .fetchAnswer
             let deadline = max(endOfAllowance, now + .milliseconds(100))
             return beginRounds(request.ending(at: deadline), limit: restOfAllowance(now), &context)

@@ -28,7 +28,7 @@ struct Persistence {
 
     mutating func next(after failure: CallFailure, _ context: inout CallContext) -> Next {
         let error = failure.error
-        if request.isOfSubscription, error.code == "busy" { return awaitNextPoll(&context) }
+        if request.isOfSubscription, error.knownCode == .busy { return awaitNextPoll(&context) }
         guard outlastsOutages else { return .end(error) }
         if error.kind == .unavailable, !context.isCancelled {
             return awaitEndOfOutage(error, &context)

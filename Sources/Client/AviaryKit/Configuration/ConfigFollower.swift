@@ -73,7 +73,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         let answer: Answer?
         do {
             answer = try await poller.poll(within: limit)
-        } catch  where error.code == "no-node" {
+        } catch  where error.knownCode == .noNode {
             if !hasSeenQuorum { useCache("deleted") { try $0.discard() } }
             if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
             hasSeenQuorum = true
@@ -102,7 +102,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         }
         report("\(error)")
         // A new protected child also gives `forbidden`, and does not spoil the last good value.
-        if error.refusesCredentials, error.code != "forbidden" || !isLoaded {
+        if error.refusesCredentials, error.knownCode != .forbidden || !isLoaded {
             if !error.isOfExpiredToken { useCache("deleted") { try $0.discard() } }
             if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
         }

@@ -97,7 +97,7 @@ extension EnsembleClient {
             while !Task.isCancelled { _ = try await sendUntilAnswered(request, isQuiet: true) }
             return false
         } catch {
-            return error.code == "no-node"
+            return error.knownCode == .noNode
         }
     }
 }

@@ -38,7 +38,7 @@ public final class AviaryRegistration: Sendable {
         }
         do {
             _ = try await write(session) { $0.once() }
-        } catch  where error.code == "session-expired" {
+        } catch  where error.knownCode == .sessionExpired {
             // The next session writes the value.
         } catch {
             state.withLock {

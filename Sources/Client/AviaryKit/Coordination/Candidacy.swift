@@ -54,7 +54,7 @@ package struct Candidacy: Sendable {
                     session: session)
             } catch {
                 // Only an expiry is a reason to queue again, and not a `close` by the caller.
-                let hasExpired = error.code == "session-expired" && !lease.isClosed
+                let hasExpired = error.knownCode == .sessionExpired && !lease.isClosed
                 // An idle session may date from before a change of the credentials.
                 let mayRetry = hasExpired || idle != nil && [.denied, .usage].contains(error.kind)
                 let left = cutoff.map { max(.zero, $0 - .now) } ?? EnsembleClient.allowance
@@ -80,7 +80,7 @@ package struct Candidacy: Sendable {
                 answer = try await client.sendUntilAnswered(request.ending(at: cutoff))
             } catch  where hasWaited && error.kind == .unavailable && !Task.isCancelled {
                 throw busy
-            } catch  where request.firstWait != nil && error.code == "no-node" {
+            } catch  where request.firstWait != nil && error.knownCode == .noNode {
                 // The entry was deleted during the wait, perhaps after a lost copy.
                 session.forbidReuse()
                 hasLostCopy = true
@@ -119,7 +119,7 @@ package struct Candidacy: Sendable {
     }
 
     private var busy: AviaryError {
-        AviaryError(.lockBusy, code: "held", "\(path): another client holds the lock")
+        AviaryError(.lockBusy, code: .held, "\(path): another client holds the lock")
     }
 
     private var nextWait: Duration {

@@ -135,7 +135,7 @@ extension EnsembleClient {
         await lock.release()
         guard let loss else { return try result.get() }
         throw AviaryError(
-            .lockLost, code: "lock-lost", "\(candidacy.path) is no longer held: \(loss)",
+            .lockLost, code: .lockLost, "\(candidacy.path) is no longer held: \(loss)",
             outcome: .unknown)
     }
 

@@ -34,7 +34,7 @@ package struct Registrar: Sendable {
         repeat {
             do {
                 return try await register()
-            } catch  where error.kind == .unavailable || error.code == "session-expired" {
+            } catch  where error.kind == .unavailable || error.knownCode == .sessionExpired {
                 if !Task.isCancelled, !exchange(&hasWarned, with: true) {
                     client.report("no node is available; still trying")
                 }

@@ -62,7 +62,7 @@ package struct DocumentPoller: Sendable {
                 ? client.sendUntilAnswered(request) : client.send(request, within: limit)
             evidence = .silence
             return try handleAnswer(answer)
-        } catch  where error.code == "no-node" {
+        } catch  where error.knownCode == .noNode {
             (known, evidence) = ((Answer.tagOfMissing, nil), .silence)
             throw error
         }
@@ -81,7 +81,7 @@ package struct DocumentPoller: Sendable {
         request.hasOneAttempt = true
         do {
             return try await client.send(request)
-        } catch  where error.isTemporary || error.code == "zxid-diverged" {
+        } catch  where error.isTemporary || error.knownCode == .zxidDiverged {
             return nil
         }
     }

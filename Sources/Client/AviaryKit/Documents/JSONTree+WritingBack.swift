@@ -44,7 +44,7 @@ extension JSONTree {
             for (name, value) in members {
                 guard names.insert(name).inserted else {
                     throw AviaryError(
-                        .usage, code: "inexact-document",
+                        .usage, code: .inexactDocument,
                         "the document has two spellings of '\(name)' that Swift cannot tell apart; use children(of:) and get"
                     )
                 }

@@ -38,8 +38,8 @@ struct AddressFailures {
 
     /// Nil unless the certificate was refused at each of these nodes.
     func certificateError(of nodes: [Endpoint]) -> AviaryError? {
-        guard nodes.allSatisfy({ latest[$0]?.error.code == "certificate" }) else { return nil }
-        return AviaryError(.denied, code: "certificate", lines.joined(separator: "\n"))
+        guard nodes.allSatisfy({ latest[$0]?.error.knownCode == .certificate }) else { return nil }
+        return AviaryError(.denied, code: .certificate, lines.joined(separator: "\n"))
     }
 
     /// With `isUnchanged`, the error may say that nothing was changed.

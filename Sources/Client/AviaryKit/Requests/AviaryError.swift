@@ -26,11 +26,13 @@ public struct AviaryError: Error, CustomStringConvertible {
     /// A JWT also expires during its issuer's outage, so this is no revocation.
     package private(set) var isOfExpiredToken: Bool = false
 
-    var refusesCredentials: Bool { kind == .denied && code != "certificate" }
+    package var knownCode: KnownCode? { code.flatMap(KnownCode.init) }
+
+    var refusesCredentials: Bool { kind == .denied && knownCode != .certificate }
 
     static let cancelled: AviaryError = AviaryError(.unavailable, "the call was cancelled")
     static let sessionClosed: AviaryError = AviaryError(
-        .lockLost, code: "session-expired", "the session was closed")
+        .lockLost, code: .sessionExpired, "the session was closed")
 
     package init(_ kind: Kind, code: String? = nil, _ description: String, outcome: Outcome? = nil)
     {
@@ -38,6 +40,10 @@ public struct AviaryError: Error, CustomStringConvertible {
         self.code = code
         self.description = description
         self.outcome = outcome ?? (kind == .outcomeUnknown ? .unknown : .notApplied)
+    }
+
+    package init(_ kind: Kind, code: KnownCode, _ description: String, outcome: Outcome? = nil) {
+        self.init(kind, code: code.rawValue, description, outcome: outcome)
     }
 
     /// Reads the problem document of an answer.
@@ -52,10 +58,10 @@ public struct AviaryError: Error, CustomStringConvertible {
             return
         }
         let kind: Kind =
-            switch (problem.code, answer.status) {
+            switch (problem.knownCode, answer.status) {
             case _ where problem.outcome == "unknown": .outcomeUnknown
-            case ("held", _): .lockBusy
-            case ("fence-lost", _), ("session-expired", _): .lockLost
+            case (.held, _): .lockBusy
+            case (.fenceLost, _), (.sessionExpired, _): .lockLost
             case (_, 400): .usage
             case (_, 401), (_, 403): .denied
             case (_, 404): .notFound
@@ -71,7 +77,7 @@ public struct AviaryError: Error, CustomStringConvertible {
         response = answer
         isOfExpiredToken = problem.check == "expired"
         // Every node would give these answers, and usually for longer than a call lasts.
-        let isLasting = ["held", "too-many-keys"].contains(problem.code)
+        let isLasting = [.held, .tooManyKeys].contains(problem.knownCode)
         isTemporary = outcome == .notApplied && problem.retryable == true && !isLasting
     }
 }
@@ -89,6 +95,7 @@ package struct ProblemDocument: Decodable {
     let outcome: String?
     let retryable: Bool?
 
+    package var knownCode: KnownCode? { KnownCode(rawValue: code) }
     package var text: String { detail ?? "" }
 }
 

@@ -71,7 +71,7 @@ public struct AviaryRequest: Sendable {
                     && !names.contains(where: { $0.isEmpty || $0 == "." || $0 == ".." })
         else {
             throw AviaryError(
-                .usage, code: "bad-path",
+                .usage, code: .badPath,
                 "'\(escaped)': a path begins with a slash, and no name in it is empty, . or ..")
         }
         self.init(method, "/v1/" + resource + escaped, query: query)
@@ -97,7 +97,7 @@ public struct AviaryRequest: Sendable {
     package func waitingAsSubscription(_ wait: Duration = .seconds(10)) -> Self {
         var request = waiting(wait)
         request.isOfSubscription = true
-        request.isFinal = { error, _ in error.code == "busy" }
+        request.isFinal = { error, _ in error.knownCode == .busy }
         return request
     }
 

@@ -74,8 +74,9 @@ struct RenewalPlan: Sendable {
         -> Bool
     {
         if error.kind == .lockLost { return true }
-        if error.kind == .unavailable || error.code == "certificate" { return false }
-        if error.code == "unauthenticated", hasTokenFile, age < timeout / 6 + TokenFile.maxWait {
+        if error.kind == .unavailable || error.knownCode == .certificate { return false }
+        if error.knownCode == .unauthenticated, hasTokenFile, age < timeout / 6 + TokenFile.maxWait
+        {
             return false
         }
         return age > timeout || node == lastGood

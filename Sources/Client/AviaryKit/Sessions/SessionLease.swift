@@ -188,7 +188,7 @@ final class SessionLease: Sendable {
             _ = try await client.send(request.ending(at: .now + limit), within: limit)
             return nil
         } catch {
-            return error.code == "session-expired" ? nil : error
+            return error.knownCode == .sessionExpired ? nil : error
         }
     }
 }

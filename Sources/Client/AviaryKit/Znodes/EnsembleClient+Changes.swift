@@ -21,7 +21,7 @@ extension EnsembleClient {
             let answer: Answer?
             do throws(AviaryError) {
                 answer = try await poller.poll(outlastsOutages: true)
-            } catch  where error.code == "no-node" {
+            } catch  where error.knownCode == .noNode {
                 return (last?.tag == Answer.tagOfMissing ? [] : [nil], poller)
             }
             guard let answer else { return ([], poller) }

@@ -216,7 +216,7 @@ extension EnsembleClient {
     {
         do {
             return try await outlastsOutages ? sendUntilAnswered(request) : send(request)
-        } catch  where error.code == "no-node" {
+        } catch  where error.knownCode == .noNode {
             return nil
         }
     }

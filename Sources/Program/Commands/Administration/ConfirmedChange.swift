@@ -137,7 +137,7 @@ struct ConfirmedChange {
 
 extension AviaryError {
     /// Whether a node has refused a write, and changed nothing, because its preview is out of date.
-    var isOfChangedDifference: Bool { code == "precondition-failed" && outcome == .notApplied }
+    var isOfChangedDifference: Bool { knownCode == .preconditionFailed && outcome == .notApplied }
 }
 
 /// Warns of the protected znodes among the deletions of a preview.

@@ -99,7 +99,7 @@ struct RollbackCommand: WritingCommand {
                     try await rollback.ask(client)
                     seen = latest
                 }
-            } catch  where error.code == "precondition-failed" {
+            } catch  where error.knownCode == .preconditionFailed {
                 throw AviaryError(
                     error.kind, code: error.code,
                     "\(error)\nTo finish beside other writers, repeat the command with --yes --in-steps, and with --except for the paths that they use.",
@@ -143,7 +143,7 @@ struct RollbackCommand: WritingCommand {
         }
         guard !used.isEmpty else { return }
         throw AviaryError(
-            .conflict, code: "in-use",
+            .conflict, code: .inUse,
             "nothing was changed, because \(shortList(used.map { oneLine(Array($0.utf8)) })) may be in use. Leave them out with --except, name one as the path, or leave out --yes"
         )
     }

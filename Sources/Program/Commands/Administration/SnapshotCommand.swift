@@ -62,7 +62,7 @@ struct SnapshotCommand: ClientCommand {
                     Request(.POST, "/v1/snapshots").repeatable().withLongTimeout())
                 // Behind a balancer, this node may be another one, and behind.
                 if taken.zxid ?? "" >= minCursor { return taken }
-            } catch  where error.code == "snapshot-running" {}
+            } catch  where error.knownCode == .snapshotRunning {}
             _ = await pause(.seconds(1))
         }
         throw AviaryError(.unavailable, "the node is behind, or busy with other snapshots")
@@ -87,7 +87,7 @@ struct SnapshotCommand: ClientCommand {
         for attempt in 1...30 where answer == nil {
             // A balancer may need some attempts to find the node that has the file.
             do { answer = try await node.send(request) } catch
-                where error.code == "no-snapshot" && attempt < 30
+                where error.knownCode == .noSnapshot && attempt < 30
             {}
         }
         if let failure = state.withLock({ $0.failure }) { throw failure }

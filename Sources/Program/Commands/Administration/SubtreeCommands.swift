@@ -172,7 +172,7 @@ struct ImportCommand: WritingCommand {
         do {
             answer = try await send(isConfirmed: false, client)
         } catch
-            where error.code == "in-use" && isRegularFile && isatty(STDIN_FILENO) == 1
+            where error.knownCode == .inUse && isRegularFile && isatty(STDIN_FILENO) == 1
             && !format.json
         {
             printNotice(Self.describe(inUse: error))
@@ -224,8 +224,8 @@ struct ImportCommand: WritingCommand {
     }
 
     private func explained(_ error: AviaryError) -> AviaryError {
-        switch error.code {
-        case "in-use":
+        switch error.knownCode {
+        case .inUse:
             AviaryError(
                 .conflict, code: error.code,
                 "nothing was changed: \(Self.describe(inUse: error)) Leave them out with --except, name one as the path, or confirm it at a terminal",
@@ -235,8 +235,8 @@ struct ImportCommand: WritingCommand {
     }
 
     private func advice(for error: AviaryError) -> String? {
-        if error.code == "open-acl" { return "The options are --acl inherit and --acl keep." }
-        if error.code == "node-exists", onConflict == .fail {
+        if error.knownCode == .openACL { return "The options are --acl inherit and --acl keep." }
+        if error.knownCode == .nodeExists, onConflict == .fail {
             return
                 "Add --on-conflict replace to overwrite such znodes, or --on-conflict skip to keep them."
         }

@@ -170,7 +170,7 @@ extension ConnectionSettings {
     private func headers(_ secret: String?) throws(AviaryError) -> [String: String] {
         var headers: [String: String] = [:]
         if secret == "" {
-            throw AviaryError(.denied, code: "unauthenticated", "the token, or its file, is empty")
+            throw AviaryError(.denied, code: .unauthenticated, "the token, or its file, is empty")
         }
         if let secret { headers["Authorization"] = "Bearer " + secret }
         if let user { headers["Aviary-Auth"] = "digest " + user }

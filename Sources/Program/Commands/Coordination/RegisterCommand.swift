@@ -95,7 +95,7 @@ extension EnsembleClient {
         let request = Request(.PUT, "/v1/znodes", path).with(header: "If-Match", #""0""#)
             .repeatable()
         do { _ = try await send(request, within: limit) } catch
-            where [.conflict, .notFound].contains(error.kind) || error.code == "no-space"
+            where [.conflict, .notFound].contains(error.kind) || error.knownCode == .noSpace
         {}
     }
 }

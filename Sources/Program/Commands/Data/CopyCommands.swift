@@ -23,7 +23,7 @@ struct CopyOptions: ParsableArguments {
         let done: Answer
         do {
             done = try await client.send(request.fenced().once())
-        } catch  where error.code == "open-acl" {
+        } catch  where error.knownCode == .openACL {
             throw error.adding(advice: "The options are --acl inherit and --acl keep.")
         }
         let skipped = done.status == 204 ? [] : try done.json()[all: "skipped"].compactMap(\.string)

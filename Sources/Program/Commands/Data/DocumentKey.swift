@@ -108,7 +108,7 @@ extension DocumentKey {
     {
         do {
             return try await client.read(several: paths)[all: "results"]
-        } catch  where error.code == "forbidden" {
+        } catch  where error.knownCode == .forbidden {
             return nil
         }
     }

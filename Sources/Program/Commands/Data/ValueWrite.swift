@@ -63,7 +63,7 @@ struct ValueWrite {
             let preview = try await client.send(
                 request.with(parameter: "dryRun", "true").repeatable())
             guard meetsCondition(try await DocumentKey.read([path], client)?.first?["stat"]) else {
-                throw AviaryError(.conflict, code: "precondition-failed", "\(path) has changed")
+                throw AviaryError(.conflict, code: .preconditionFailed, "\(path) has changed")
             }
             request = request.with(
                 header: "If-Match", try ConfirmedChange.Approval.plan.tag(of: preview))

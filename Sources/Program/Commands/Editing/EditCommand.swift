@@ -84,7 +84,7 @@ struct EditCommand: WritingCommand {
 
     private func conflict(of keys: [String]) -> AviaryError {
         AviaryError(
-            .conflict, code: "precondition-failed",
+            .conflict, code: .preconditionFailed,
             "nothing was changed, because another client has changed \(shortList(keys)) meanwhile")
     }
 

@@ -37,7 +37,7 @@ final class ChildProcess: Sendable {
             watchdog = try Reaper.start(spawn, Array("/proc/self/exe".utf8)).get()
         } catch {
             throw AviaryError(
-                .other, code: "cannot-run",
+                .other, code: .cannotRun,
                 "cannot start a process: \(String(cString: strerror(error.code.rawValue)))")
         }
         orders = Mutex(pipe.writing)

@@ -17,7 +17,7 @@ func requireStartable(_ program: String) throws(AviaryError) {
         } else {
             String(cString: strerror(files.contains { access($0, F_OK) == 0 } ? EACCES : ENOENT))
         }
-    throw AviaryError(.other, code: "cannot-run", "\(program): \(reason)")
+    throw AviaryError(.other, code: .cannotRun, "\(program): \(reason)")
 }
 
 private func isExecutableFile(_ path: String) -> Bool {

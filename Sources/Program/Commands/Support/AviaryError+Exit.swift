@@ -41,10 +41,10 @@ extension AviaryError {
     /// As in a shell.
     static let cannotRunStatus: Int32 = 127
 
-    var exitStatus: Int32 { code == "cannot-run" ? Self.cannotRunStatus : kind.exitStatus }
+    var exitStatus: Int32 { knownCode == .cannotRun ? Self.cannotRunStatus : kind.exitStatus }
 
     /// Whether a request may succeed later without any help.
-    package var mayPass: Bool { kind == .unavailable || code == "would-lose-quorum" }
+    package var mayPass: Bool { kind == .unavailable || knownCode == .wouldLoseQuorum }
 
     /// The same failure, with one more line.
     func adding(advice: String) -> AviaryError {

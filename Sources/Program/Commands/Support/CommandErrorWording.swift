@@ -8,17 +8,17 @@ struct CommandErrorWording: ErrorWording {
     private let isRoot: Bool = geteuid() == 0
 
     func explanation(of problem: ProblemDocument) -> String {
-        switch (problem.code, problem.stat?.version) {
-        case ("not-empty", _) where problem.text.hasSuffix("pruning."):
+        switch (problem.knownCode, problem.stat?.version) {
+        case (.notEmpty, _) where problem.text.hasSuffix("pruning."):
             problem.text.replacing("pruning", with: "--prune")
-        case ("not-empty", _): "The znode has children; -r deletes them too."
-        case ("no-parent", _): problem.text.replacing("?parents=true", with: "--parents")
-        case ("precondition-failed", let version?): "The znode exists with the version \(version)."
-        case ("name-exists", _):
+        case (.notEmpty, _): "The znode has children; -r deletes them too."
+        case (.noParent, _): problem.text.replacing("?parents=true", with: "--parents")
+        case (.preconditionFailed, let version?): "The znode exists with the version \(version)."
+        case (.nameExists, _):
             problem.text.replacing("replace its token", with: "add --replace for a new token")
-        case ("history-gone", _):
+        case (.historyGone, _):
             problem.text.replacing("the zxid in oldest", with: problem.oldest ?? "a later zxid")
-        case ("unauthenticated", _) where problem.check == nil:
+        case (.unauthenticated, _) where problem.check == nil:
             problem.text + " Use `aviary login`, --cert, --token TOKEN or --token @FILE."
                 + (problem.text.contains("admin-token")
                     ? ""

@@ -6,7 +6,7 @@ import Testing
 
 @testable import AviaryKit
 
-/// The clients have no table of routes. What they say about routes must agree with the node's table.
+/// The clients have no table of routes. What they know of routes and problems must agree with a node.
 @Suite struct ClientListsTests {
     @Test func `a learned node is asked for everything but the routes of one node`() throws {
         let (named, learned) = (try #require(Endpoint("a")), try #require(Endpoint("b")))
@@ -22,6 +22,11 @@ import Testing
             .appending(path: "../../../Integration/client_contract/routes_of_one_node.json")
         let listed = try JSONDecoder().decode([String].self, from: Data(contentsOf: file))
         #expect(listed == Resource.all.filter { $0.traits.contains(.ofOneNode) }.map(\.address))
+    }
+
+    @Test func `the codes that the client acts on are a node's, or its own`() {
+        let unknown = KnownCode.allCases.filter { ProblemCode.named($0.rawValue) == nil }
+        #expect(unknown == [.cannotRun, .certificate, .inexactDocument, .lockLost])
     }
 
     @Test func `the client gives each planned write its time`() throws {

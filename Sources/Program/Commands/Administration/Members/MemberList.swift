@@ -95,7 +95,7 @@ package struct MemberList: Sendable {
         while true {
             do {
                 return try await send(request) { self[id] != nil && $0[id] == nil && isDone($0) }
-            } catch  where error.code == "only-copy" {
+            } catch  where error.knownCode == .onlyCopy {
                 let cluster = try await client.cluster()
                 let histories = cluster[all: "members"].map { $0["history"] }
                 if progress == nil {
@@ -121,7 +121,7 @@ package struct MemberList: Sendable {
     ) async throws(AviaryError) -> MemberList {
         do {
             return MemberList(client, try await client.send(request.repeatable()).json())
-        } catch  where error.code == "member-exists" || error.code == "no-member" {
+        } catch  where error.knownCode == .memberExists || error.knownCode == .noMember {
             let members = try await MemberList(readFrom: client)
             guard isDone(members) else { throw error }
             return members

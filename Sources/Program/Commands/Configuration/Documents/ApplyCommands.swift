@@ -96,7 +96,7 @@ struct SourceOptions: ParsableArguments {
     private func currentDocument(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         do {
             return try await client.document(at: path.path)
-        } catch  where error.code == "no-node" {
+        } catch  where error.knownCode == .noNode {
             return Document(children: [])
         }
     }
@@ -202,7 +202,7 @@ struct ApplyCommand: WritingCommand {
                 let text = rewindingText(of: used.map { oneLine($0.bytes) })
                 guard !yes else {
                     throw AviaryError(
-                        .conflict, code: "in-use",
+                        .conflict, code: .inUse,
                         "nothing was changed: \(text) Use a narrower path and source, or leave out --yes"
                     )
                 }

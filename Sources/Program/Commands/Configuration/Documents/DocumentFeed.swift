@@ -58,7 +58,7 @@ struct DocumentFeed: Sendable {
                     cached = nil
                 }
                 return state
-            } catch  where error.code == "no-node" {
+            } catch  where error.knownCode == .noNode {
                 isKnownMissing = true
                 if cached.take() != nil { cache?.discard() }
                 if options.once { throw error }
@@ -121,7 +121,7 @@ struct DocumentFeed: Sendable {
                     document: try Document(answer), zxid: answer.zxid ?? "",
                     ensemble: cache == nil ? nil : await EnsembleName.fetch(node)))
         } catch {
-            return error.kind == .denied && error.code != "certificate"
+            return error.kind == .denied && error.knownCode != .certificate
                 ? .failure(error) : .success(nil)
         }
     }

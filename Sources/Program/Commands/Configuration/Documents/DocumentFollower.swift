@@ -43,7 +43,7 @@ struct DocumentFollower: Sendable {
         while true {
             do {
                 return try await current(outlastsOutages: true)
-            } catch  where error.code == "no-node" {
+            } catch  where error.knownCode == .noNode {
                 reportProblem("\(path) does not exist; waiting for it")
                 _ = await pause(.milliseconds(500))
             }

@@ -86,7 +86,7 @@ actor InstanceRegistry {
                 guard let marks = try await poller.poll() else { continue }
                 rivalSeenAt = try hasRival(in: marks) ? marks.zxid : nil
                 report(try await document(at: newest(in: marks).lasted))
-            } catch  where error.code == "no-node" {
+            } catch  where error.knownCode == .noNode {
                 report(nil)
             } catch {
                 // The program's own subscription reports outages and refused tokens.
