@@ -140,45 +140,51 @@ let package = Package(
 
         // MARK: Base. Encodings that every layer uses.
 
+        // Small types that know nothing of ZooKeeper: addresses, histograms, maps, weak links.
+        .library(.base, "Basics", settings: optimized),
         // ZooKeeper's records and encodings; checksums.
         .library(
-            .base, "Jute", uses: ["CDeflate", "CNettle"], settings: optimized,
+            .base, "Jute", uses: ["Basics", "CDeflate", "CNettle"], settings: optimized,
             // With inlining across targets, several of them export the same specialized function.
             // test_symbols.py checks that there are no other duplicates.
             linkerSettings: [
                 .unsafeFlags(["-Xlinker", "-zmuldefs"], .when(configuration: .release))
             ]),
         // JSON and Base64, strict and fast.
-        .library(.base, "JSON", uses: ["CNettle", "Jute"], settings: inlined),
+        .library(.base, "JSON", uses: ["Basics", "CNettle", "Jute"], settings: inlined),
         // Text as people save and type it: encodings, lines, moments, durations, sizes.
-        .library(.base, "Text", uses: ["Jute"]),
+        .library(.base, "Text", uses: ["Basics", "Jute"]),
 
         // MARK: Consensus. Pure: no clock, socket or thread.
 
         // Consensus: elections, synchronization, broadcast.
-        .library(.consensus, "Zab", uses: ["Jute", deque], settings: inlined),
+        .library(.consensus, "Zab", uses: ["Basics", "Jute", deque], settings: inlined),
         // The state machine: znodes, sessions, digests; validation of requests.
-        .library(.consensus, "ZnodeTree", uses: ["Jute"], settings: inlined),
+        .library(.consensus, "ZnodeTree", uses: ["Basics", "Jute"], settings: inlined),
         // Drives protocol and state: requests in, transactions out. Knows no socket and no file.
         .library(
-            .consensus, "Replica", uses: ["JSON", "Jute", "Zab", "ZnodeTree", deque, heap],
+            .consensus, "Replica",
+            uses: ["Basics", "JSON", "Jute", "Zab", "ZnodeTree", deque, heap],
             settings: inlined),
         // ZooKeeper's client protocol: packets, their order, watches, authentication.
         .library(
             .consensus, "ClientProtocol",
-            uses: ["JSON", "Jute", "Replica", "Zab", "ZnodeTree", deque]),
+            uses: ["Basics", "JSON", "Jute", "Replica", "Zab", "ZnodeTree", deque]),
 
         // MARK: Persistence. The disk, which is an interface.
 
         // The state on disk: log, snapshots, epochs, backups. The disk is an interface.
         .library(
             .persistence, "Storage",
-            uses: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", logging]),
+            uses: ["Basics", "CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", logging]),
         // What each transaction has changed. It is given its queues and its clock.
-        .library(.persistence, "History", uses: ["Jute", "Storage", "ZnodeTree", deque, logging]),
+        .library(
+            .persistence, "History",
+            uses: ["Basics", "Jute", "Storage", "ZnodeTree", deque, logging]),
         // Examines and restores the data of a stopped node.
         .library(
-            .persistence, "DataTools", uses: ["History", "Jute", "Storage", "Text", "ZnodeTree"]),
+            .persistence, "DataTools",
+            uses: ["Basics", "History", "Jute", "Storage", "Text", "ZnodeTree"]),
 
         // MARK: Network. Drivers: each knows one part of the world.
 
@@ -192,16 +198,21 @@ let package = Package(
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .library(
             .network, "PeerTransport",
-            uses: ["Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging]),
+            uses: [
+                "Basics", "Jute", "LocalUsers", "TLS", nioCore, nioHTTP1, nioPosix, atomics,
+                logging,
+            ]),
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
         .library(
-            .network, "HTTPServer", uses: ["CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
+            .network, "HTTPServer",
+            uses: ["Basics", "CMicroHTTPD", "CProcess", "Jute", "LocalUsers", "TLS"],
             settings: inlined),
 
         // MARK: Rules. The HTTP interface, without a node.
 
         // How refusals, entity tags and paths are spelled.
-        .library(.rules, "APITypes", uses: ["CDeflate", "JSON", "Jute", "Replica", "Text"]),
+        .library(
+            .rules, "APITypes", uses: ["Basics", "CDeflate", "JSON", "Jute", "Replica", "Text"]),
         // Who may do what, and who may join.
         .library(
             .rules, "Access",
@@ -215,7 +226,8 @@ let package = Package(
             ]),
         // What can be asked: the table of routes as plain data, and the parsers of a request's head.
         .library(
-            .rules, "Routes", uses: ["APITypes", "Access", "HTTPServer", "JSON", "Jute", "Text"],
+            .rules, "Routes",
+            uses: ["APITypes", "Access", "Basics", "HTTPServer", "JSON", "Jute", "Text"],
             settings: inlined),
 
         // MARK: Member. One member of an ensemble.
@@ -224,25 +236,26 @@ let package = Package(
         .library(
             .member, "NodeCore",
             uses: [
-                "History", "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree", deque, logging,
+                "Basics", "History", "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree",
+                deque, logging,
             ]),
         // Whether the ensemble is healthy, and what an operator should do.
         .library(
             .member, "Monitoring",
-            uses: ["APITypes", "History", "JSON", "Jute", "NodeCore", "Zab", "ZnodeTree"]),
+            uses: ["APITypes", "Basics", "History", "JSON", "Jute", "NodeCore", "Zab", "ZnodeTree"]),
         // One member: replica, disk and sockets on their threads; who waits for which changes.
         .library(
             .member, "Node",
             uses: [
-                "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport", "Replica",
-                "Storage", "Zab", "ZnodeTree", logging, nioCore, nioPosix,
+                "Basics", "History", "JSON", "Jute", "Monitoring", "NodeCore", "PeerTransport",
+                "Replica", "Storage", "Zab", "ZnodeTree", logging, nioCore, nioPosix,
             ]),
         // The sockets of ZooKeeper's clients, and the four-letter words.
         .library(
             .member, "ClientPort",
             uses: [
-                "Access", "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport", "Replica",
-                "Storage", "TLS", "Zab", "ZnodeTree", logging, nioCore,
+                "Access", "Basics", "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport",
+                "Replica", "Storage", "TLS", "Zab", "ZnodeTree", logging, nioCore,
             ]),
 
         // MARK: API. How a request is answered.
@@ -251,24 +264,24 @@ let package = Package(
         .library(
             .api, "Pipeline",
             uses: [
-                "APITypes", "Access", "Edits", "HTTPServer", "History", "JSON", "JWT", "Jute",
-                "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport", "Replica",
+                "APITypes", "Access", "Basics", "Edits", "HTTPServer", "History", "JSON", "JWT",
+                "Jute", "LocalUsers", "Monitoring", "Node", "NodeCore", "PeerTransport", "Replica",
                 "Routes", "Storage", "TLS", "Text", "Zab", "ZnodeTree", logging,
             ]),
         // Znodes, documents, locks, sessions, events, the history and whole trees.
         .library(
             .api, "DataResources",
             uses: [
-                "APITypes", "Access", "Edits", "HTTPServer", "History", "JSON", "Jute", "Node",
-                "NodeCore", "Pipeline", "Replica", "Routes", "Storage", "Text", "Zab", "ZnodeTree",
-                logging,
+                "APITypes", "Access", "Basics", "Edits", "HTTPServer", "History", "JSON", "Jute",
+                "Node", "NodeCore", "Pipeline", "Replica", "Routes", "Storage", "Text", "Zab",
+                "ZnodeTree", logging,
             ]),
         // Access, the cluster, metrics, snapshots, recovery and the dashboard's files.
         .library(
             .api, "AdminResources",
             uses: [
-                "APITypes", "Access", "CDashboard", "COpenAPI", "Edits", "HTTPServer", "History",
-                "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
+                "APITypes", "Access", "Basics", "CDashboard", "COpenAPI", "Edits", "HTTPServer",
+                "History", "JSON", "JWT", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
                 "Pipeline", "Replica", "Routes", "Storage", "TLS", "Zab", "ZnodeTree", logging,
             ]),
         // Makes the parts, and binds each operation to its handler.
@@ -292,7 +305,7 @@ let package = Package(
         .library(
             .program, "Commands",
             uses: [
-                "AviaryKit", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute",
+                "AviaryKit", "Basics", "CDeflate", "CProcess", "DataTools", "JSON", "JWT", "Jute",
                 "PeerTransport", "Storage", "TLS", "Text", arguments, "Yams",
                 .product(name: "Mustache", package: "swift-mustache"), nioCore, nioHTTP1, nioPosix,
             ]),
@@ -300,21 +313,21 @@ let package = Package(
         .library(
             .program, "Proxy",
             uses: [
-                "APITypes", "AviaryKit", "Commands", "HTTPServer", "JSON", "Jute", "Routes", "TLS",
-                "Text", arguments,
+                "APITypes", "AviaryKit", "Basics", "Commands", "HTTPServer", "JSON", "Jute",
+                "Routes", "TLS", "Text", arguments,
             ]),
         // What the operator has configured.
         .library(
             .program, "Settings",
             uses: [
-                "Access", "ClientProtocol", "Jute", "Kerberos", "Monitoring", "Node", "NodeCore",
-                "Pipeline", "Storage", "TLS", "Text", "Zab", logging,
+                "Access", "Basics", "ClientProtocol", "Jute", "Kerberos", "Monitoring", "Node",
+                "NodeCore", "Pipeline", "Storage", "TLS", "Text", "Zab", logging,
             ], settings: unoptimized),
         // How a machine becomes a member.
         .library(
             .program, "SetUp",
             uses: [
-                "APITypes", "Access", "AviaryKit", "CProcess", "Commands", "DataTools",
+                "APITypes", "Access", "AviaryKit", "Basics", "CProcess", "Commands", "DataTools",
                 "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "Pipeline", "Replica",
                 "Routes", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments,
                 logging,
@@ -323,12 +336,12 @@ let package = Package(
         .executable(
             .program, "aviary",
             uses: [
-                "APITypes", "Access", "AdminResources", "AviaryKit", "CDeflate", "CDispatchMonitor",
-                "CJemalloc",
-                "CProcess", "ClientPort", "ClientProtocol", "Commands", "DataTools", "Edits",
-                "Gateway", "HTTPServer", "History", "JSON", "Jute", "Monitoring", "Node",
-                "NodeCore", "PeerTransport", "Pipeline", "Proxy", "Replica", "SetUp", "Settings",
-                "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments, logging,
+                "APITypes", "Access", "AdminResources", "AviaryKit", "Basics", "CDeflate",
+                "CDispatchMonitor", "CJemalloc", "CProcess", "ClientPort", "ClientProtocol",
+                "Commands", "DataTools", "Edits", "Gateway", "HTTPServer", "History", "JSON",
+                "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport", "Pipeline", "Proxy",
+                "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree",
+                arguments, logging,
             ], settings: unoptimized),
 
         // MARK: Simulators. Virtual time, and faults drawn from a seed.
@@ -337,8 +350,8 @@ let package = Package(
         .library(
             .simulators, "Simulation",
             uses: [
-                "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
-                "NodeCore", heap, logging,
+                "Basics", "ClientProtocol", "History", "Jute", "Zab", "ZnodeTree", "Replica",
+                "Storage", "NodeCore", heap, logging,
             ]),
         // The calls of the Swift client in virtual time, against a model of the nodes.
         .library(.simulators, "CallSimulation", uses: ["AviaryKit", "Simulation"]),
@@ -378,7 +391,8 @@ let package = Package(
             ]),
         // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
         .testSupport(
-            "ClientTesting", uses: ["ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"]),
+            "ClientTesting",
+            uses: ["Basics", "ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"]),
         // For tests with certificates.
         .testSupport("TLSTesting", uses: ["TLS"]),
         // Runs one row of the clients' contract with the Swift client.
@@ -401,7 +415,7 @@ let package = Package(
 
         .tests(.base, "JuteTests", uses: ["Jute"]),
         .tests(.base, "TextTests", uses: ["Jute", "Text"]),
-        .tests(.consensus, "ZabTests", uses: ["Jute", "Zab"]),
+        .tests(.consensus, "ZabTests", uses: ["Basics", "Jute", "Zab"]),
         .tests(.consensus, "ZnodeTreeTests", uses: ["Jute", "ZnodeTree"]),
         .tests(.consensus, "ReplicaTests", uses: ["Jute", "Replica", "Zab", "ZnodeTree"]),
         .tests(
@@ -420,10 +434,10 @@ let package = Package(
         .tests(.network, "JWTTests", uses: ["JSON", "JWT", "TLSTesting"]),
         .tests(
             .network, "PeerTransportTests",
-            uses: ["HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix, logging]),
+            uses: ["Basics", "HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix, logging]),
         .tests(
             .network, "HTTPServerTests",
-            uses: ["LocalUsers", "HTTPServer", "Simulation", "TLS", "TLSTesting"]),
+            uses: ["CGnuTLS", "HTTPServer", "LocalUsers", "Simulation", "TLS", "TLSTesting"]),
         .tests(
             .rules, "APITypesTests",
             uses: ["APITypes", "JSON", "Jute", "Replica", "Storage", "TestSupport"]),
@@ -448,7 +462,7 @@ let package = Package(
         .tests(
             .member, "MonitoringTests",
             uses: [
-                "APITypes", "Access", "History", "JSON", "Jute", "Monitoring", "NodeCore",
+                "APITypes", "Access", "Basics", "History", "JSON", "Jute", "Monitoring", "NodeCore",
                 "Simulation", "Zab", "ZnodeTree",
             ]),
         .tests(
@@ -460,10 +474,10 @@ let package = Package(
         .tests(
             .api, "GatewayTests",
             uses: [
-                "APITypes", "Access", "AdminResources", "COpenAPI", "DataResources", "Edits",
-                "Gateway", "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute",
-                "Monitoring", "Node", "NodeCore", "Pipeline", "Replica", "Routes", "Simulation",
-                "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
+                "APITypes", "Access", "AdminResources", "Basics", "COpenAPI", "DataResources",
+                "Edits", "Gateway", "GatewayTesting", "HTTPServer", "History", "JSON", "JWT",
+                "Jute", "Monitoring", "Node", "NodeCore", "Pipeline", "Replica", "Routes",
+                "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
             ]),
         .tests(
             .client, "AviaryKitTests", uses: ["AviaryKit", "CallSimulation"], exclude: ["Traces"]),
@@ -478,7 +492,7 @@ let package = Package(
         .tests(
             .program, "SettingsTests",
             uses: [
-                "Access", "Jute", "Node", "NodeCore", "Pipeline", "Settings", "Simulation",
+                "Access", "Basics", "Node", "NodeCore", "Pipeline", "Settings", "Simulation",
                 "Storage", "TestSupport", "Text", "Zab",
             ]),
         .tests(
@@ -492,7 +506,7 @@ let package = Package(
             uses: ["Access", "Pipeline", "SetUp", "Settings", "TestSupport", "aviary"]),
         .tests(
             .program, "LocalEnsembleTests",
-            uses: ["Commands", "Jute", "Settings", "Zab", "aviary", arguments]),
+            uses: ["Basics", "Commands", "Settings", "Zab", "aviary", arguments]),
         .tests(.simulators, "SimulationTests", uses: ["Simulation"]),
     ],
     swiftLanguageModes: [.v6]

@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 /// A subtree as people write it: a value and named children, without stats and ACLs.

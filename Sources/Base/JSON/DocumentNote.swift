@@ -1,4 +1,4 @@
-import Jute
+import Basics
 
 /// What the names and texts of a folder's children cannot say. It is stored as the folder's own value:
 ///

@@ -1,3 +1,5 @@
+import Basics
+
 /// What an access control entry allows.
 ///
 /// As in ZooKeeper, bits that have no meaning are stored and returned too.

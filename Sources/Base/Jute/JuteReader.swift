@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 
 /// Why bytes could not be read as jute, the format of ZooKeeper's records. The bytes come from

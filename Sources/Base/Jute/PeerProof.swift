@@ -1,3 +1,5 @@
+import Basics
+
 /// Proves that a request comes from a member, and that its answer comes from the member that was
 /// asked. Both are signed with the ensemble's secret, which clients cannot read.
 ///

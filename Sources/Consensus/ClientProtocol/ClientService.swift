@@ -1,3 +1,4 @@
+package import Basics
 import DequeModule
 package import Jute
 package import Replica

@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 /// The server's side of the SASL mechanism DIGEST-MD5, without integrity or encryption.

@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // If a machine or its address is used again in another ensemble, the members of the first ensemble

@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 // Requests of the driver. Unlike an `Input`, each of them has an immediate result.

@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 /// The protocol ZAB on one server. The caller, called the *driver*, reports what has happened.

@@ -1,3 +1,4 @@
+import Basics
 import DequeModule
 package import Jute
 

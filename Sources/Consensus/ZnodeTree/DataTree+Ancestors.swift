@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 // A request can name a path with a hundred thousand levels. So nothing looks at one level after the

@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 /// The paths of quotas. A subtree has a quota if there is a znode `zookeeper_limits` for it below

@@ -1,6 +1,6 @@
 package import Access
+package import Basics
 package import ClientProtocol
-package import Jute
 package import Logging
 import NIOCore
 package import Node

@@ -1,3 +1,4 @@
+import Basics
 import ClientProtocol
 import Jute
 import Node

@@ -1,3 +1,4 @@
+package import Basics
 package import Jute
 
 /// What the port of ZooKeeper's clients adds to the answers of `/commands`.

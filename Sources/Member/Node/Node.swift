@@ -1,3 +1,4 @@
+import Basics
 package import History
 package import Jute
 package import Logging

@@ -1,3 +1,4 @@
+import Basics
 internal import Jute
 
 /// Checks the head of a request, before the body is read. Refuses the request if two parsers could

@@ -1,5 +1,6 @@
+public import Basics
 import Glibc
-public import Jute
+import Jute
 
 /// The header fields of a request, in the order in which the client sent them.
 ///

@@ -1,3 +1,4 @@
+import Basics
 internal import Jute
 internal import LocalUsers
 internal import NIOCore

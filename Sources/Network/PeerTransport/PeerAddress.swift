@@ -1,4 +1,4 @@
-package import Jute
+package import Basics
 package import NIOCore
 
 /// The address of a server: a host name or IP address, and a port.

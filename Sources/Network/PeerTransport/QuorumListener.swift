@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 package import Logging
 package import NIOCore

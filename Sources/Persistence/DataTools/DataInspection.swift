@@ -1,3 +1,4 @@
+import Basics
 import Jute
 package import Storage
 import Text

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import Basics
 import Foundation
 import JSON
 package import Jute

@@ -1,8 +1,8 @@
 import APITypes
 import AviaryKit
+import Basics
 import HTTPServer
 import JSON
-import Jute
 import Routes
 import Text
 

@@ -1,9 +1,9 @@
 package import ArgumentParser
 import AviaryKit
+import Basics
 import Commands
 import Foundation
 import HTTPServer
-import Jute
 
 package struct ProxyCommand: AsyncParsableCommand {
     package static let configuration: CommandConfiguration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import AviaryKit
+import Basics
 import Commands
 import Foundation
-import Jute
 package import Settings
 import Storage
 

@@ -1,3 +1,4 @@
+import Basics
 package import ClientProtocol
 import Jute
 import Kerberos

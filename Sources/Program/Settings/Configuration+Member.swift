@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Jute
 import Pipeline
 package import Storage
 import Zab

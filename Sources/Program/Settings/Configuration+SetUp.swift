@@ -1,4 +1,4 @@
-import Jute
+import Basics
 package import Monitoring
 import Node
 import Zab

@@ -1,4 +1,5 @@
 package import Access
+package import Basics
 package import Jute
 package import Logging
 package import Pipeline

@@ -1,5 +1,5 @@
 import Access
-import Jute
+import Basics
 import TLS
 import Zab
 

@@ -1,6 +1,6 @@
 package import APITypes
+import Basics
 package import HTTPServer
-import Jute
 
 /// The form in which a client gets a znode's value.
 package enum Representation: Equatable, Sendable {

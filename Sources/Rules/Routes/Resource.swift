@@ -1,4 +1,5 @@
 package import Access
+import Basics
 import Glibc
 package import HTTPServer
 import Jute

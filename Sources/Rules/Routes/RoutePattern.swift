@@ -1,4 +1,5 @@
 import APITypes
+import Basics
 import Glibc
 import Jute
 

@@ -1,6 +1,6 @@
 package import APITypes
+import Basics
 package import HTTPServer
-import Jute
 import Text
 
 /// How long a request may wait for a change: `Prefer: wait=30` or `?wait=30s`.

@@ -1,3 +1,4 @@
+import Basics
 package import ClientProtocol
 package import Jute
 package import Replica

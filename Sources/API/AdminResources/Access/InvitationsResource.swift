@@ -1,5 +1,6 @@
 package import APITypes
 import Access
+import Basics
 import HTTPServer
 import JSON
 import Jute

@@ -1,4 +1,5 @@
 import APITypes
+import Basics
 import History
 import Jute
 import Monitoring

@@ -1,5 +1,5 @@
 package import APITypes
-import Jute
+import Basics
 import Monitoring
 import Node
 import NodeCore

@@ -1,4 +1,5 @@
 package import APITypes
+import Basics
 import Edits
 import HTTPServer
 import JSON

@@ -1,5 +1,6 @@
 package import APITypes
 import Access
+import Basics
 import Edits
 import JSON
 import Jute

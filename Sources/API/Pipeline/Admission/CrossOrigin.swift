@@ -1,5 +1,5 @@
+import Basics
 import HTTPServer
-import Jute
 import Synchronization
 
 extension OriginCheck {

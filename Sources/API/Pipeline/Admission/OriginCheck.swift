@@ -1,4 +1,5 @@
 package import APITypes
+import Basics
 package import HTTPServer
 import Jute
 package import Monitoring

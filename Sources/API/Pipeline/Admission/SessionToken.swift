@@ -1,4 +1,5 @@
 package import APITypes
+import Basics
 import HTTPServer
 package import Jute
 import Node

@@ -1,5 +1,6 @@
 package import APITypes
 package import Access
+import Basics
 package import HTTPServer
 package import Jute
 import Node

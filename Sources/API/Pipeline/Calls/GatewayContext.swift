@@ -1,4 +1,5 @@
 import Access
+import Basics
 package import HTTPServer
 package import Jute
 package import Monitoring

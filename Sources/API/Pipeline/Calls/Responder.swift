@@ -1,5 +1,6 @@
 package import APITypes
 package import Access
+import Basics
 import Dispatch
 package import HTTPServer
 import Jute

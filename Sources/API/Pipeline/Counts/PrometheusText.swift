@@ -1,4 +1,4 @@
-package import Jute
+package import Basics
 
 /// Writes Prometheus' text exposition format, version 0.0.4.
 package struct PrometheusText: Sendable {

@@ -1,6 +1,6 @@
 import APITypes
+import Basics
 import HTTPServer
-import Jute
 import Logging
 import Node
 import NodeCore

@@ -1,6 +1,6 @@
 import APITypes
+package import Basics
 import HTTPServer
-package import Jute
 package import Monitoring
 import Routes
 import Synchronization

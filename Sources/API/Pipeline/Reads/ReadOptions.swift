@@ -1,4 +1,5 @@
 package import APITypes
+import Basics
 package import HTTPServer
 package import Jute
 package import Routes

@@ -1,4 +1,5 @@
 package import APITypes
+import Basics
 package import Jute
 package import Replica
 import Routes

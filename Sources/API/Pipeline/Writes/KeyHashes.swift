@@ -1,5 +1,6 @@
 import APITypes
 import Access
+import Basics
 import HTTPServer
 import Jute
 import Replica

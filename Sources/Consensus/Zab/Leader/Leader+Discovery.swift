@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // The leader chooses a new epoch, and a quorum promises to follow it.

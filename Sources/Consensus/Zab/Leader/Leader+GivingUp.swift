@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // A new leader gives up early if a quorum is there, but needs a new election. Otherwise this quorum

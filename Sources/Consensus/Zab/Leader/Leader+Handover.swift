@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // A leader gives its role to another server: on request, before it stops, or because it is no

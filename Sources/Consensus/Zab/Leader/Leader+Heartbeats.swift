@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // The leader sends heartbeats, and gives up its role early if it is cut off or if its disk hangs.

@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // Linearizable reads: a quorum confirms that this server still leads.

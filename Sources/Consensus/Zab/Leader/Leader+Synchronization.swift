@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 // The leader gives its log to the learners.

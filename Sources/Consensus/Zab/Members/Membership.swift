@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 /// The members of an ensemble, and the rules for their quorum. ZooKeeper calls this a

@@ -1,3 +1,4 @@
+package import Basics
 package import Jute
 
 /// One member of an ensemble: a line `server.N`.

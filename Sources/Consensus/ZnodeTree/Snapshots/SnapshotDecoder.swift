@@ -1,3 +1,4 @@
+import Basics
 import Jute
 
 /// The records that have become complete with one piece of a snapshot.

@@ -1,3 +1,4 @@
+package import Basics
 package import JSON
 package import Jute
 package import Zab

@@ -1,5 +1,5 @@
+import Basics
 import JSON
-import Jute
 
 /// Events of one kind, sorted by time. If they are too many, neighbours merge, and their number stays.
 struct Tally<Detail: Equatable & Sendable>: Sendable {

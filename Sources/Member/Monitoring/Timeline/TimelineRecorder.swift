@@ -1,3 +1,4 @@
+import Basics
 package import JSON
 package import Jute
 

@@ -1,4 +1,4 @@
-import Jute
+import Basics
 
 /// Milliseconds since 1970, from one moment up to another.
 package typealias Period = Range<Int64>

@@ -1,3 +1,4 @@
+import Basics
 import History
 package import JSON
 package import Jute

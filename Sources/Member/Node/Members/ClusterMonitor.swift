@@ -1,3 +1,4 @@
+import Basics
 import History
 package import Jute
 package import Monitoring

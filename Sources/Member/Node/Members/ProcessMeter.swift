@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Jute
 package import Monitoring
 import NodeCore
 import Replica

@@ -1,3 +1,4 @@
+package import Basics
 package import Jute
 package import Replica
 package import Storage

@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 import Synchronization
 import TLS

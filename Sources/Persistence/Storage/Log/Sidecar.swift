@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 
 /// The file `aviary.log.<zxid>` beside the log file `log.<zxid>`. It has the position and checksum

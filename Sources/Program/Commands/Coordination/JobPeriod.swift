@@ -1,4 +1,5 @@
 import AviaryKit
+import Basics
 import JSON
 import Jute
 import Text

@@ -1,6 +1,6 @@
 package import ArgumentParser
+import Basics
 import Foundation
-import Jute
 import TLS
 import Text
 

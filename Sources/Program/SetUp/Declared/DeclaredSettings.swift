@@ -1,5 +1,6 @@
 package import Access
 import AviaryKit
+import Basics
 import Commands
 package import Jute
 import Node

@@ -1,7 +1,7 @@
 import APITypes
 import Access
+import Basics
 import HTTPServer
-import Jute
 import Routes
 import Synchronization
 

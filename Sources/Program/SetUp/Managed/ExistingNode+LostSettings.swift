@@ -1,5 +1,5 @@
+import Basics
 import Commands
-import Jute
 import Pipeline
 import Settings
 import Storage

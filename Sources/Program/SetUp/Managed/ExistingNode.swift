@@ -1,6 +1,6 @@
+import Basics
 import Commands
 import Foundation
-import Jute
 import Settings
 import Storage
 import TLS

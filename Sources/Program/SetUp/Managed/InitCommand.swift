@@ -1,8 +1,8 @@
 import Access
 package import ArgumentParser
+import Basics
 import Commands
 import Foundation
-import Jute
 import Node
 import NodeCore
 import Pipeline

@@ -1,4 +1,5 @@
 import AviaryKit
+package import Basics
 package import Commands
 import DataTools
 import Glibc

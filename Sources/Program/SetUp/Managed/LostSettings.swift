@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Jute
 package import Settings
 import Storage
 import TLS

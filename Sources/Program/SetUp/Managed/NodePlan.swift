@@ -1,4 +1,5 @@
 import AviaryKit
+import Basics
 import Commands
 import Foundation
 import Jute

@@ -1,6 +1,6 @@
+import Basics
 import CProcess
 import Glibc
-import Jute
 
 /// Tries addresses out, before a set-up relies on them.
 enum PortCheck {

@@ -1,8 +1,8 @@
 package import ArgumentParser
+import Basics
 import Commands
 import DataTools
 import Foundation
-import Jute
 import Node
 import NodeCore
 import Replica

@@ -1,4 +1,4 @@
-import Jute
+import Basics
 import Logging
 import Node
 import Pipeline

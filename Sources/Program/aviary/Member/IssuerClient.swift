@@ -1,8 +1,8 @@
 import Access
 import AviaryKit
+import Basics
 import Commands
 import Foundation
-import Jute
 import SetUp
 import Storage
 import TLS

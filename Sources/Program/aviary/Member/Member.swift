@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPServer
-import Jute
 import Logging
 import Node
 import Pipeline

@@ -1,4 +1,5 @@
 import Access
+import Basics
 private import CDeflate
 import ClientPort
 import ClientProtocol

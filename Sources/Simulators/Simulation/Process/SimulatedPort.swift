@@ -1,5 +1,5 @@
+import Basics
 import ClientProtocol
-import Jute
 import NodeCore
 import Replica
 import Zab

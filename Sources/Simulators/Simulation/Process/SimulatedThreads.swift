@@ -1,3 +1,4 @@
+import Basics
 import Jute
 import NodeCore
 import Replica

@@ -1,3 +1,4 @@
+import Basics
 import GatewayTesting
 import JSON
 import Jute

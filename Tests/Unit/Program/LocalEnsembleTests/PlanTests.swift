@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Jute
 import Testing
 import Zab
 

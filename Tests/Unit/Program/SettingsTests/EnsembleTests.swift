@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Jute
 import TestSupport
 import Testing
 import Zab

@@ -1,4 +1,4 @@
-import Jute
+import Basics
 import Node
 import NodeCore
 import Pipeline

@@ -1,4 +1,4 @@
-import Jute
+import Basics
 import Synchronization
 
 /// Files that were set aside together.

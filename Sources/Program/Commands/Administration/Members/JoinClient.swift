@@ -1,4 +1,5 @@
 package import AviaryKit
+package import Basics
 import Foundation
 import JSON
 package import Jute

@@ -1,5 +1,6 @@
 import ArgumentParser
 package import AviaryKit
+package import Basics
 import JSON
 package import Jute
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import Basics
 import JSON
 import Jute
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import AviaryKit
+import Basics
 import JSON
-import Jute
 import Text
 
 /// The kinds of file that a document can be read from.

@@ -1,5 +1,5 @@
+import Basics
 import History
-import Jute
 import Storage
 import ZnodeTree
 
