@@ -356,7 +356,8 @@ let package = Package(
         // The calls of the Swift client in virtual time, against a model of the nodes.
         .library(.simulators, "CallSimulation", uses: ["AviaryKit", "Simulation"]),
         // Runs the simulation for many seeds.
-        .executable(.simulators, "Simulate", uses: ["CallSimulation", "Simulation", arguments]),
+        .executable(
+            .simulators, "Simulate", uses: ["CJemalloc", "CallSimulation", "Simulation", arguments]),
 
         // MARK: Benchmarks.
 

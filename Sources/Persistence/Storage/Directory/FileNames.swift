@@ -100,8 +100,9 @@ package struct SnapshotName: Hashable, Sendable {
 
     /// - Returns: Nil for other files, including snapshots that are still being written.
     package init?(fileName: String) {
+        guard fileName.hasPrefix("snapshot.") else { return nil }
         let parts = fileName.split(separator: ".", omittingEmptySubsequences: false)
-        guard (2...3).contains(parts.count), parts[0] == "snapshot",
+        guard (2...3).contains(parts.count),
             let zxid = FileNames.zxid(suffix: parts[1])
         else { return nil }
         let suffix = parts.count == 3 ? String(parts[2]) : ""

@@ -6,12 +6,14 @@ struct MemoryVolume: Sendable {
     /// same file.
     var files: [MemoryContent] = []
     /// The inode of each path, as processes see it.
-    private var names: [String: Int] = [:]
+    private var names: [String: Int] = [:] { didSet { listings = [:] } }
     /// The inode of each path after a loss of power.
     private var durableNames: [String: Int] = [:]
     /// Changes of names that are not durable yet, in order.
     private var unsyncedChanges: [NameChange] = []
-    private var directories: Set<String> = ["", "/", "."]
+    private var directories: Set<String> = ["", "/", "."] { didSet { listings = [:] } }
+    /// The results of `names(in:)` since the last change. Each node lists its folders twice a second.
+    private var listings: [String: [String]] = [:]
     private var locks: Set<String> = []
 
     /// The number of restarts. Files that were opened before the last restart are invalid.
@@ -60,15 +62,16 @@ struct MemoryVolume: Sendable {
         while directories.insert(path).inserted { path = MemoryVolume.parent(path) }
     }
 
-    func names(in directory: String) throws(StorageError) -> [String] {
+    mutating func names(in directory: String) throws(StorageError) -> [String] {
         try checkPower(.list, directory)
         try checkDirectory(directory, .list)
+        if let known = listings[directory] { return known }
         let prefix = directory + "/"
-        let inside = [names.keys.map { $0 }, directories.sorted()].joined().filter { path in
-            path.hasPrefix(prefix) && !path.dropFirst(prefix.count).contains("/")
-                && path.count > prefix.count
-        }
-        return inside.map { String($0.dropFirst(prefix.count)) }.sorted()
+        let listing = (Array(names.keys) + directories).filter { $0.hasPrefix(prefix) }
+            .map { String($0.dropFirst(prefix.count)) }
+            .filter { !$0.isEmpty && !$0.utf8.contains(UInt8(ascii: "/")) }.sorted()
+        listings[directory] = listing
+        return listing
     }
 
     func exists(_ path: String) throws(StorageError) -> Bool {
@@ -296,7 +299,7 @@ struct MemoryVolume: Sendable {
     }
 
     private static func parent(_ path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
+        guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
         return String(path[..<slash])
     }
 }
