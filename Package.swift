@@ -19,7 +19,9 @@ let strict: [SwiftSetting] =
 let inlined = strict + [.unsafeFlags(["-enable-cmo-everything"], .when(configuration: .release))]
 
 /// For what everything that is read and written goes through: without it, tests take twice as long.
-let optimized = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+/// Assertions stay active.
+let optimized =
+    inlined + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
 /// For settings, the start of a node, and its messages. Optimizing them would take four times as long.
 let unoptimized = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
@@ -151,7 +153,7 @@ let package = Package(
                 .unsafeFlags(["-Xlinker", "-zmuldefs"], .when(configuration: .release))
             ]),
         // JSON and Base64, strict and fast.
-        .library(.base, "JSON", uses: ["Basics", "CNettle", "Jute"], settings: inlined),
+        .library(.base, "JSON", uses: ["Basics", "CNettle", "Jute"], settings: optimized),
         // Text as people save and type it: encodings, lines, moments, durations, sizes.
         .library(.base, "Text", uses: ["Basics", "Jute"]),
 
@@ -160,7 +162,7 @@ let package = Package(
         // Consensus: elections, synchronization, broadcast.
         .library(.consensus, "Zab", uses: ["Basics", "Jute", deque], settings: inlined),
         // The state machine: znodes, sessions, digests; validation of requests.
-        .library(.consensus, "ZnodeTree", uses: ["Basics", "Jute"], settings: inlined),
+        .library(.consensus, "ZnodeTree", uses: ["Basics", "Jute"], settings: optimized),
         // Drives protocol and state: requests in, transactions out. Knows no socket and no file.
         .library(
             .consensus, "Replica",
