@@ -8,9 +8,11 @@ SHELL := /bin/bash
 .PHONY: run build release test bench bench-quick lint format clean help
 
 RELEASE := .build/release/aviary
-BUILD_DEBUG := scripts/build-debug
+# With jemalloc and huge pages, the compiler is about a seventh faster.
+FAST_MALLOC := env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always,metadata_thp:always
+BUILD_DEBUG := $(FAST_MALLOC) scripts/build-debug
 # The executable must run without Swift installed.
-BUILD_PLAIN := swift build -c release --static-swift-stdlib
+BUILD_PLAIN := $(FAST_MALLOC) swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
 BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked \
 	-Xswiftc -gline-tables-only
