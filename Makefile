@@ -18,7 +18,9 @@ BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked \
 	-Xswiftc -gline-tables-only
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
-PYTEST = "$$(scripts/python)" -m pytest
+# Container images often turn Python's cache off. Each program of a test would compile its modules.
+PYTHON_CACHE := env PYTHONDONTWRITEBYTECODE= PYTHONPYCACHEPREFIX="$(CURDIR)/.build/pycache"
+PYTEST = $(PYTHON_CACHE) "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
 WORKERS := --dist loadfile --numprocesses
@@ -83,7 +85,7 @@ check: lint test ## After a change: lint, the first level of tests, and some see
 .PHONY: test-packages
 test: test-packages build ## Level 1: unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/unit-tests
-	AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
+	AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" $(PYTHON_CACHE) "$$(scripts/python basic)" -m pytest \
 		$(WORKERS) $(CORES) $(QUICK) $(FIRST_LEVEL:%=Tests/Integration/%)
 
 # This comes before the build, so that sudo's question or a refusal does not come minutes later.
