@@ -109,7 +109,9 @@ def browser():
     # Not at the top, because `make test` does not install it.
     from playwright.sync_api import sync_playwright
 
-    executable = shutil.which("chromium") or shutil.which("google-chrome")
+    # The headless shell is Chromium without its windows, which take half of the browser's time.
+    names = ["chromium-headless-shell", "chromium", "google-chrome"]
+    executable = next(filter(None, map(shutil.which, names)), None)
     if executable is None:
         pytest.skip("neither chromium nor google-chrome is installed")
     arguments = ["--host-resolver-rules=MAP remote.test 127.0.0.1", "--no-proxy-server"]
