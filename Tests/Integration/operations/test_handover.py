@@ -87,6 +87,8 @@ def test_a_move_away_from_a_preferred_leader_has_a_note(three):
     b.process.terminate()
     b.start()
     wait_until_all_follow(a)
+    # Members report their settings once a second. The leader's move to itself changes nothing.
+    eventually(lambda: a.attempt("members", "lead", a.number).stderr, "it knows the preference")
     moved = a.attempt("members", "lead", b.number)
     assert succeeded(moved) == f"Node {b.number} leads."
     assert not moved.stderr

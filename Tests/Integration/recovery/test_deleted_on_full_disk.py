@@ -69,6 +69,10 @@ def test_the_nodes_wait_for_room_and_come_back(on_small_disks, count, deleted):
         wait_for_alarm(member)
         eventually(lambda m=member: "cannot be written again" in m.process.output(), "it tries")
         assert not (member.data / "set-aside").exists()
+    eventually(
+        lambda: all("files-lost" in each["alarms"] for each in ensemble[1].cluster()["members"]),
+        "the first node has the others' reports",
+    )
     status = aviary.run("status", "-e", f"127.0.0.1:{ensemble[1].seat.http}").stdout
     assert "Do not restart" in status
     for wrong in ("start the node again", "Delete znodes", "history.retention", "firewall"):
