@@ -30,7 +30,7 @@ def test_the_own_group_and_earlier_ones_may_be_imported(sources):
 
 @pytest.mark.parametrize(
     "line",
-    ["import Node", "package import Node", "@_exported import Node", "import struct Node.Interest"],
+    ["import Node  // why", "package import Node", "@_exported import Node", "import enum Node.A"],
 )
 def test_an_import_of_a_later_group(sources, line):
     (sources / "Rules/Routes/A.swift").write_text(f"import Jute\n{line}\n")
