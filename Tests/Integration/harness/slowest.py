@@ -43,6 +43,6 @@ def pytest_runtest_logreport(report):
 
 def pytest_terminal_summary(terminalreporter):
     if len(_seconds) > _SHOWN:
-        terminalreporter.section(f"the most expensive files, of {_cpu_seconds.total():.0f} s of CPU")
+        terminalreporter.section(f"the costliest files, of {_cpu_seconds.total():.0f} s of CPU")
         for file, cpu in _cpu_seconds.most_common(_SHOWN):
             terminalreporter.line(f"{_seconds[file]:5.0f} s (CPU {cpu:4.0f} s)  {file}")
