@@ -104,8 +104,7 @@ let benchmarks: @Sendable () -> Void = {
                 json.string(utf8: path(1).bytes)
                 json.key("text")
                 json.string(utf8: value)
-                json.key("zxid")
-                json.zxid(Zxid(rawValue: 0x1_0000_0001))
+                json.member("zxid", Zxid(rawValue: 0x1_0000_0001))
             }
             blackHole(json.bytes)
         }
