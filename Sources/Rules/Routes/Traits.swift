@@ -1,13 +1,13 @@
 extension Resource {
     /// A set of traits, with one bit for each.
     package struct Traits: ExpressibleByArrayLiteral, Sendable {
-        private var bits: UInt64 = 0
+        var bits: UInt64 = 0
 
         package init(arrayLiteral traits: Trait...) {
             for trait in traits { bits |= trait.bit }
         }
 
-        package func contains(_ trait: Trait) -> Bool { bits & trait.bit != 0 }
+        @inline(__always) package func contains(_ trait: Trait) -> Bool { bits & trait.bit != 0 }
 
         func union(_ other: Traits) -> Traits {
             var all = self
@@ -87,6 +87,6 @@ extension Resource {
         /// Another node would answer differently, so only the node that the user names may be asked.
         case ofOneNode
 
-        fileprivate var bit: UInt64 { 1 << rawValue }
+        @inline(__always) var bit: UInt64 { 1 &<< UInt64(rawValue) }
     }
 }
