@@ -224,6 +224,12 @@ def test_ten_tabs(node, top, browser):
 def test_an_outage_is_told_truly_and_stays_in_the_timeline(make_ensemble, visit):
     ensemble = make_ensemble()
     ensemble[1].http.put(znode("/a"), "old").expect(201)
+
+    def policy():
+        return ensemble[1].http.get("/").headers["Content-Security-Policy"]
+
+    # Without a leader, the page tries the others. A node lists them a moment after their start.
+    eventually(lambda: all(f":{each.seat.http}" in policy() for each in ensemble), "all are listed")
     page = visit(ensemble[1], "tree/a")
     sign_in(page)
     press(page, "Edit")
