@@ -4062,8 +4062,8 @@ components:
         A token with the role `read`, `write`, `owner` or `admin`. Reads need `read`, writes and
         sessions need `write`.
         An administrator is also ZooKeeper's `super`. On a node that listens only on
-        loopback and has no settings for access, the node's own Unix user and root are
-        administrators without a token.
+        loopback and has no settings for access, the node's own Unix user is an
+        administrator without a token.
         Beside a token, the header `Aviary-Auth: digest user:password` adds a password.
 
         A client certificate can replace the token. It has the role that the file `http.tokens`

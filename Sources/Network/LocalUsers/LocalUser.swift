@@ -5,8 +5,9 @@ private import Glibc
 ///
 /// - Source: docs/internals/security.md, "Local users".
 package enum LocalUser {
-    /// Whether this is root or the user of this process. Both can read the node's files anyway.
-    package static func isOwn(_ user: UInt32) -> Bool { user == 0 || user == geteuid() }
+    /// Whether this is the user of this process. Root is no exception: its tunnels and containers carry
+    /// the requests of others.
+    package static func isOwn(_ user: UInt32) -> Bool { user == geteuid() }
 
     /// Nil if the user is not certain, as after the other side has closed its socket.
     package static func ofPeer(_ socket: Int32) -> UInt32? {

@@ -72,7 +72,8 @@ package enum ClientCommands {
 /// Finds a node on this machine.
 package protocol LocalNodes: Sendable {
     /// The administrator's connection to the node in a folder, or else to the package's service. Nil if
-    /// there is no such service. Without `anyService`, only a managed one counts.
+    /// there is no such service. Without `anyService`, only a managed one counts, or for root
+    /// a single node at the default address.
     func connection(in folder: String?, anyService: Bool) throws(AviaryError) -> ConnectionSettings?
 }
 

@@ -61,7 +61,12 @@ package struct InstalledService: LocalNodes {
                     .usage,
                     "\(file) was not made by `aviary init` or `aviary join`; use --endpoints")
             }
-            return anyService && isRunning ? Self.connection(to: configuration) : nil
+            // Root's commands go to this node by default, and root is not its user.
+            let isRootsDefault =
+                Self.isInCharge && configuration.isPrivate
+                && configuration.http.address == ConfigurationDraft().configuration.http.address
+            return (anyService || isRootsDefault) && isRunning
+                ? Self.connection(to: configuration) : nil
         }
         if !isRunning {
             draft.finish()

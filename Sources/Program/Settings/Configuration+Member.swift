@@ -16,8 +16,8 @@ extension Configuration {
         }
     }
 
-    /// Whether the node is on loopback, and has no setting for access. Its own user and root are then
-    /// administrators.
+    /// Whether the node is on loopback, and has no setting for access. Its own user is then an
+    /// administrator.
     package var isPrivate: Bool {
         http.address.isLoopback && http.tokensFile == nil && http.anonymous == nil
             && http.token == nil && http.clientAuthorities == nil

@@ -1,4 +1,4 @@
-"""A node on loopback trusts its own Unix user and root, and no other user of the machine."""
+"""A node on loopback trusts its own Unix user, and no other user of the machine."""
 
 import json
 import os
@@ -14,6 +14,7 @@ from harness.client import znode
 from harness.ensemble import Ensemble
 from harness.nginx import nginx
 from harness.proxy import RunningProxy
+from harness.relay import Relay
 from harness.waiting import eventually
 
 NOBODY, DAEMON = 65_534, 1
@@ -49,14 +50,17 @@ def run_as(member, user):
     member.process.command = [*as_user(user), *member.process.command]
 
 
-def test_only_the_own_user_and_root_are_administrators(shared_folder):
+def test_only_the_own_user_is_an_administrator(shared_folder):
     ensemble = Ensemble(shared_folder / "one", ["aviary"], {"http.hosts": "aviary.example.org"})
     node = ensemble[1]
     run_as(node, DAEMON)
     try:
         ensemble.start().wait_ready()
         roles = [role_at(node.seat.http, user) for user in (0, DAEMON, NOBODY, 4_321)]
-        assert roles == ["admin", "admin", "none", "none"]
+        assert roles == ["none", "admin", "none", "none"]
+        # A tunnel of root's, which leaves no sign in the requests.
+        with Relay(node.seat.http) as tunnel:
+            assert role_at(tunnel.port, NOBODY) == "none"
         url = f"http://127.0.0.1:{node.seat.http}"
         refusal = curl(NOBODY, url + znode("/theirs"), "-X", "PUT")
         assert refusal["status"] == 401 and "admin-token" in refusal["detail"]
@@ -138,6 +142,6 @@ def test_another_user_cannot_be_a_member(shared_folder, number):
         for member in ensemble:
             member.configure({"quorum.insecure": "true"})
         ensemble.start().wait_ready()
-        stranger.http.get(znode("/secret")).expect(200)
+        assert curl(DAEMON, f"http://127.0.0.1:{stranger.seat.http}/v1/znodes/secret")["stat"]
     finally:
         ensemble.close()

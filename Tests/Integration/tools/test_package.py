@@ -141,8 +141,10 @@ def test_install_upgrade_remove_and_purge(machine):
     assert machine.run(f"stat -c %U /proc/{pid}") == "aviary"
     assert machine.run("stat -c '%U %a' /var/lib/aviary") == "aviary 700"
     assert machine.run("ss -Hltn").split()[3::5] == ["127.0.0.1:7181"]
-    machine.run(f"curl -fsS -X PUT -d kept {NODE}/v1/znodes/value")
-    read = f"curl -fsS {NODE}/v1/znodes/value?raw"
+    machine.run(f"runuser -u aviary -- curl -fsS -X PUT -d kept {NODE}/v1/znodes/value")
+    assert "own Unix user" in machine.run(f"curl -sS {NODE}/v1/znodes/value")
+    assert machine.run("aviary get /value") == "kept"
+    read = f"runuser -u aviary -- curl -fsS {NODE}/v1/znodes/value?raw"
 
     machine.run("systemctl reload aviary")
     eventually(lambda: "SIGHUP" in machine.run("journalctl -u aviary"), "the node gets the signal")

@@ -16,7 +16,7 @@ package struct AccessOptions: Sendable {
     package var principals = TokensFileEntries()
     /// The role of clients without a token or a listed certificate (`http.anonymous`).
     package var anonymous = Role.none
-    /// Whether the node's own user and root are administrators without credentials, unless a proxy has
+    /// Whether the node's own user is an administrator without credentials, unless a proxy has
     /// forwarded their request.
     /// True only for a node on loopback that has no settings for access at all.
     package var trustsLocalClients = true

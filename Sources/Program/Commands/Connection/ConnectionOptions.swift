@@ -188,7 +188,8 @@ package struct ConnectionOptions: ParsableArguments {
             case .success(let saved) = Contexts.atStart, let name = saved.current
         else { return }
         let local = Result { try ClientCommands.localNodes?.connection(in: nil, anyService: false) }
-        if case .success(nil) = local { return }
+        // Only a managed node has a CA, and works with --dir.
+        if case .success(let found) = local, found?.cacert == nil { return }
         printNotice(
             "this uses the context '\(name)'. For this machine's node, add --dir /etc/aviary")
     }

@@ -15,7 +15,7 @@ extension ConfigurationKey {
             "file with the roles of other tokens, and of certificates"),
         .init(
             "http.anonymous", .choice(of: [Role.none, .read, .write]), \.http.anonymous,
-            default: "none; on loopback, the node's own user and root need no token",
+            default: "none; on loopback, the node's own user needs no token",
             "role of clients without credentials"),
         .init(
             "http.hosts", .hosts, \.gateway.hosts, default: "",

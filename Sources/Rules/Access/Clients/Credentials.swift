@@ -10,7 +10,7 @@ package struct Credentials: Sendable {
         package var explanation: String {
             let cause =
                 switch self {
-                case .otherUser: "Only the node's own Unix user and root need no token."
+                case .otherUser: "Only the node's own Unix user needs no token."
                 case .unknownUser: "The kernel does not tell whose connection this is."
                 case .forwarded:
                     "A request that has passed a proxy, or uses HTTP/1.0, needs a token."
