@@ -22,6 +22,28 @@ package enum LocalUser {
         return user
     }
 
+    /// Whether a connection of this process to itself shows its user. It does not under WSL 1, or as the
+    /// overflow user of a user namespace.
+    package static var isOwnRecognizable: Bool {
+        let (listener, client) = (
+            socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0),
+            socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+        )
+        var address = sockaddr_in()
+        address.sin_family = sa_family_t(AF_INET)
+        address.sin_addr.s_addr = INADDR_LOOPBACK.bigEndian
+        var size = socklen_t(MemoryLayout<sockaddr_in>.size)
+        let accepted = withUnsafeMutablePointer(to: &address) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { address in
+                bind(listener, address, size) == 0 && listen(listener, 1) == 0
+                    && getsockname(listener, address, &size) == 0
+                    && connect(client, address, size) == 0 ? accept(listener, nil, nil) : -1
+            }
+        }
+        defer { for each in [accepted, client, listener] where each >= 0 { close(each) } }
+        return ofPeer(accepted).map(isOwn) == true
+    }
+
     package static func hasPeerClosed(_ socket: Int32) -> Bool {
         var entry = pollfd(fd: socket, events: Int16(EPOLLRDHUP.rawValue), revents: 0)
         return poll(&entry, 1, 0) == 1
@@ -34,7 +56,7 @@ package enum LocalUser {
         if aviary_find_socket(from, to, &found) {
             return (found.idiag_uid, UInt64(found.idiag_inode))
         }
-        // gVisor and WSL 1 have no sock_diag.
+        // gVisor has no sock_diag.
         let table = SocketTable(lines: lines(of: "/proc/net/tcp") + lines(of: "/proc/net/tcp6"))
         return table.socket(from: SocketTable.End(from), to: SocketTable.End(to))
     }

@@ -12,14 +12,13 @@ enum UserRefusal: Equatable, CustomStringConvertible {
     case closed
 
     var description: String {
-        if self == .closed { return "the other side has closed it" }
-        let cause =
-            if case .otherUser(let user) = self {
-                "it belongs to the Unix user \(user)"
-            } else {
-                "the kernel does not tell whose it is"
-            }
-        return "\(cause). Members of different users need sslQuorum=true or quorum.insecure=true"
+        let remedy = "need sslQuorum=true or quorum.insecure=true"
+        return switch self {
+        case .closed: "the other side has closed it"
+        case .otherUser(let user):
+            "it belongs to the Unix user \(user). Members of different users \(remedy)"
+        case .unknownUser: "the kernel does not tell whose it is. On this system, members \(remedy)"
+        }
     }
 }
 

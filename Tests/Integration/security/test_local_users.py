@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import socket
 import subprocess
 import tempfile
@@ -13,6 +14,8 @@ from harness.access import bearer
 from harness.client import znode
 from harness.ensemble import Ensemble
 from harness.nginx import nginx
+from harness.port_ranges import ports_in_a_row
+from harness.processes import Process
 from harness.proxy import RunningProxy
 from harness.relay import Relay
 from harness.waiting import eventually
@@ -145,3 +148,34 @@ def test_another_user_cannot_be_a_member(shared_folder, number):
         assert curl(DAEMON, f"http://127.0.0.1:{stranger.seat.http}/v1/znodes/secret")["stat"]
     finally:
         ensemble.close()
+
+
+def local_as_overflow_user(nodes):
+    """In a user namespace, every unmapped user looks like this one, so no node trusts it."""
+    http, quorum, election = (str(ports_in_a_row(nodes)) for _ in range(3))
+    namespace = ["unshare", f"--map-user={NOBODY}", f"--map-group={NOBODY}"]
+    ports = ["--http-port", http, "--quorum-port", quorum, "--election-port", election]
+    return [*namespace, aviary.binary(), "local", "--nodes", str(nodes), *ports]
+
+
+def test_a_local_ensemble_that_knows_no_users_ends_at_once(tmp_path):
+    command = local_as_overflow_user(3)
+    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=30)
+    assert ended.returncode == 1 and "which Unix user" in ended.stderr
+    assert "--tls tls" in ended.stderr and "AVIARY_QUORUM_INSECURE=true" in ended.stderr
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(("nodes", "variables"), [(1, {}), (3, {"AVIARY_QUORUM_INSECURE": "true"})])
+def test_it_prints_commands_with_the_token(tmp_path, nodes, variables):
+    variables = aviary.environment() | variables
+    command = local_as_overflow_user(nodes)
+    local = Process("local", command, tmp_path / "log", variables, tmp_path).start()
+    try:
+        eventually(lambda: "Ctrl-C stops" in local.output(), "it is up")
+        *commands, status = re.findall(r"(?m)^  ((?:curl|export|\S+ status).*)", local.output())
+        script = "\n".join([*commands, status.replace("status", "get /greeting")])
+        printed = subprocess.check_output(["sh", "-ec", script], cwd=tmp_path, text=True)
+        assert printed.count("hello, world") == 2
+    finally:
+        local.terminate()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Commands
 import Foundation
+import LocalUsers
 import Node
 import SetUp
 
@@ -42,6 +43,11 @@ struct Local: AsyncParsableCommand {
                 nodes: nodes, root: data, httpPort: httpPort, quorumPort: quorumPort,
                 electionPort: electionPort, clientPort: clientPort)
             if let tls { try ensemble.useTLS(from: tls) }
+            if !LocalUser.isOwnRecognizable {
+                try ensemble.expectUnknownUsers(
+                    isInsecure: ProcessInfo.processInfo.environment["AVIARY_QUORUM_INSECURE"]
+                        == "true")
+            }
             try ensemble.prepare()
             stoppedAsAsked = try await ensemble.run(
                 executable: executable, until: { await signals.wait() },

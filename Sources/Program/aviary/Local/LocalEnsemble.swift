@@ -18,6 +18,7 @@ struct LocalEnsemble: Equatable, Sendable {
         /// The folder with the member's certificate; nil without TLS.
         var certificates: String?
 
+        var tokenFile: String { (folder + "/admin-token").quotedForShell }
         var configurationFile: String { folder + "/aviary.cfg" }
         var url: String { "\(certificates == nil ? "http" : "https")://127.0.0.1:\(httpPort)" }
 
@@ -38,6 +39,8 @@ struct LocalEnsemble: Equatable, Sendable {
 
     private(set) var members: [Member]
     private let root: String
+    /// Whether the nodes cannot tell their own user from others, so that every client needs a token.
+    private var needsToken: Bool = false
 
     /// Chooses the folders and ports of an ensemble. Does not write or start anything.
     ///
@@ -73,6 +76,22 @@ struct LocalEnsemble: Equatable, Sendable {
             throw .init("certificates are missing: aviary certificates \(folder) --nodes \(list)")
         }
         for index in members.indices { members[index].certificates = folder }
+    }
+
+    /// For a system whose kernel does not tell whose a connection is.
+    ///
+    /// - Throws: An error if the members would refuse each other.
+    mutating func expectUnknownUsers(isInsecure: Bool) throws(LocalEnsembleError) {
+        guard members[0].certificates == nil else { return }
+        needsToken = true
+        guard members.count > 1, !isInsecure else { return }
+        let names = members.map { "node\($0.id)" }.joined(separator: ",")
+        throw .init(
+            """
+            this system does not tell which Unix user a connection belongs to, so the nodes could not \
+            keep other users out. Run `aviary certificates tls --nodes \(names)`, and add --tls tls. \
+            If you trust all users of this machine, set AVIARY_QUORUM_INSECURE=true instead
+            """)
     }
 
     /// Writes the configuration and the `myid` file of every member.
@@ -141,20 +160,12 @@ struct LocalEnsemble: Equatable, Sendable {
 
     /// The text for the user when the ensemble is ready: the addresses, and commands to try.
     func welcomeText(pids: [Int: Int32]) -> String {
-        let urls = members.map(\.url)
         let addresses = members.map { member in
             let pid = pids[member.id].map { "  pid \($0)" } ?? ""
             return "  node \(member.id)  \(member.url)\(pid)"
                 + (member.clientPort.map { "  ZooKeeper's clients: 127.0.0.1:\($0)" } ?? "")
         }.joined(separator: "\n")
-        let curl =
-            members[0].certificates.map { "curl --cacert \($0)/ca.pem --cert \($0)/admin.pem" }
-            ?? "curl"
-        let identity =
-            members[0].certificates.map {
-                " AVIARY_CACERT=\($0)/ca.pem AVIARY_CERT=\($0)/admin.pem"
-            }
-            ?? ""
+        let (first, second) = (members[0], members[1 % members.count])
         return """
             The ensemble is up:
 
@@ -163,18 +174,37 @@ struct LocalEnsemble: Equatable, Sendable {
             Each address shows the dashboard in a browser. In another terminal, write on one node
             and read on another:
 
-              \(curl) -X PUT -d 'hello, world' '\(urls[0])/v1/znodes/greeting'
-              \(curl) \(urls[1 % urls.count])/v1/znodes/greeting
+              \(curl(at: first)) -X PUT -d 'hello, world' '\(first.url)/v1/znodes/greeting'
+              \(curl(at: second)) \(second.url)/v1/znodes/greeting
 
             Or use the command line, which continues with another node if one fails:
 
-              export AVIARY_ENDPOINTS=\(urls.joined(separator: ","))\(identity)
+              export \(variables)
               \(CommandLine.arguments[0]) status
+
+            \(needsToken ? "On this system, the dashboard" : "Another Unix user, or a Windows browser under WSL 2,") needs a node's token, such as the one in \(first.tokenFile).
 
             To see a failover, end a node with `kill -9 PID`. The command for its restart then appears here.
 
             Ctrl-C stops the ensemble. The data stays in \(root).
             """
+    }
+
+    private func curl(at member: Member) -> String {
+        if needsToken { return #"curl -H "Authorization: Bearer $(cat \#(member.tokenFile))""# }
+        return member.certificates.map { "curl --cacert \($0)/ca.pem --cert \($0)/admin.pem" }
+            ?? "curl"
+    }
+
+    private var variables: String {
+        // A node's token works only at that node.
+        if needsToken {
+            return "AVIARY_ENDPOINTS=\(members[0].url) AVIARY_TOKEN=@\(members[0].tokenFile)"
+        }
+        let identity = members[0].certificates.map {
+            " AVIARY_CACERT=\($0)/ca.pem AVIARY_CERT=\($0)/admin.pem"
+        }
+        return "AVIARY_ENDPOINTS=\(members.map(\.url).joined(separator: ","))\(identity ?? "")"
     }
 }
 
