@@ -167,6 +167,23 @@ def test_install_upgrade_remove_and_purge(machine):
     assert service(machine, "MainPID") == pid
     machine.run("sed -i /^datadir/d /etc/aviary/aviary.cfg")
 
+    # So does a variable of the service. Those of the administrator's shell do not count.
+    configure = "sh /var/lib/dpkg/info/aviary.postinst configure"
+    drop_in = machine.path("/run/systemd/system/aviary.service.d/override.conf")
+    machine.run("mkdir /run/systemd/system/aviary.service.d")
+    machine.run("echo AVIARY_HTTP_RESTORE_MAX=1GiB >/run/variables")
+    for setting in (
+        "Environment=TZ=UTC \\\n  AVIARY_HTTP_RESTORE_MAX=1GiB",
+        "EnvironmentFile=/run/variables",
+    ):
+        drop_in.write_text(f"[Service]\n{setting}\n")
+        assert "AVIARY_HTTP_RESTORE_MAX" in machine.run(f"{configure} 2>&1")
+        assert service(machine, "MainPID") == pid
+    drop_in.unlink()
+    machine.run(f"AVIARY_HTTP_RESTORE_MAX=1GiB {configure}")
+    assert service(machine, "MainPID") not in ("0", pid)
+    wait_ready(machine)
+
     machine.run("systemctl kill --signal=KILL aviary")
     eventually(lambda: service(machine, "NRestarts") == "1", "systemd restarts the node")
     wait_ready(machine)
