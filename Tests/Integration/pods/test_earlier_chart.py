@@ -51,7 +51,7 @@ def test_the_pods_keep_their_settings(earlier_chart, id_length):
 
     def settings(chart):
         command = [TOOLS / "helm", "template", "aviary", chart, "--namespace", namespace]
-        command += ["--set", "image=x", "--show-only", "templates/statefulset.yaml"]
+        command += ["--set", "image=x,caSecret=a", "--show-only", "templates/statefulset.yaml"]
         text = subprocess.check_output(command, text=True).replace("$(POD_NAMESPACE)", namespace)
         (container,) = yaml.safe_load(text)["spec"]["template"]["spec"]["containers"]
         return [each for each in container["env"] if each["name"].startswith("AVIARY_")]

@@ -29,6 +29,7 @@ def example(heading: str) -> Any:
 def render(release: str = "aviary", **values: object) -> subprocess.CompletedProcess[str]:
     command = [TOOLS / "helm", "template", release, ROOT / "docker/chart", "-f", "-"]
     command += ["--kube-version", "1.31.0", "--set", "image=x"]
+    values = {"caSecret": "my-ca"} | values
     return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
 
 
@@ -37,6 +38,11 @@ def pod_with(**spec: object) -> Any:
     assert ended.returncode == 0, ended.stderr
     objects = {each["kind"]: each for each in yaml.safe_load_all(ended.stdout)}
     return objects["StatefulSet"]["spec"]["template"]["spec"]
+
+
+def test_no_ca_is_made_without_a_view_of_the_cluster() -> None:
+    assert "caSecret" in refused(render(caSecret=""))
+    assert "kind: Secret" not in render().stdout
 
 
 def test_a_merge_changes_only_what_it_names() -> None:
@@ -121,7 +127,7 @@ def test_the_values_of_a_parent_chart_remove_the_user(tmp_path: Path) -> None:
     subprocess.run([TOOLS / "helm", "create", shop], check=True)
     shutil.copytree(ROOT / "docker/chart", shop / "charts/aviary")
     with (shop / "values.yaml").open("a") as values:
-        yaml.safe_dump({"aviary": example("OpenShift") | {"image": "x"}}, values)
+        yaml.safe_dump({"aviary": example("OpenShift") | {"image": "x", "caSecret": "a"}}, values)
     command = [TOOLS / "helm", "template", shop, "--kube-version", "1.31.0"]
     text = subprocess.check_output(command, text=True)
     assert "runAsNonRoot: true" in text

@@ -1,5 +1,9 @@
 {{- if not .Values.caSecret }}
 {{- $name := print (include "aviary.name" .) "-ca" }}
+{{- /* With a cluster, even an empty list is an object. Without one, the CA would be new each time. */}}
+{{- if not (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- fail "Helm cannot see the cluster, as with Argo CD or `helm template`, so the chart would replace its CA. Name a secret of your own in caSecret: see \"The CA\" in docs/reference/chart.md" }}
+{{- end }}
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/tls
