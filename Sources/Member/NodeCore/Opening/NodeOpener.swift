@@ -178,6 +178,13 @@ struct NodeOpener {
             || (memberships?.ownChangedAt != nil && !hasConfiguredVoters && displacing == nil)
     }
 
+    func checkConfiguredVoters() throws(StorageError) {
+        guard hasConfiguredVoters, state.lastLogged > .zero else { return }
+        var present = settings
+        present.ensemble = ensemble
+        try directory.checkMayContinue(with: present, members: Membership(in: tree))
+    }
+
     /// Refuses a start as the only voter that is probably a mistake.
     ///
     /// As the only voter, this node would elect itself, although it may lack acknowledged writes.
@@ -185,9 +192,6 @@ struct NodeOpener {
     /// election, and its data would replace theirs.
     func checkMayRunAlone() throws(StorageError) {
         guard isAlone else { return }
-        if hasConfiguredVoters, state.lastLogged > .zero {
-            try directory.checkMayContinueAlone(as: settings.id, members: Membership(in: tree))
-        }
         // ZooKeeper does not save its voters. But only an ensemble begins an epoch above 0.
         let hadOthers = Membership(in: tree).map { !$0.voters.allSatisfy(ensemble.voters.contains) }
         if !hasServerLines || hadOthers == true, !directory.findings.isOurs, !isRestored,

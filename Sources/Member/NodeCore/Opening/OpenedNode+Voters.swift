@@ -16,8 +16,7 @@ extension OpenedNode {
     ///   - settings: The node's settings.
     ///   - saved: The members, if they were changed at run time.
     ///   - disk: The disk with the data directory.
-    ///   - logger: Gets a line if the data are set aside, or if more than one voter was added or
-    ///     removed.
+    ///   - logger: Gets a line if the data are set aside.
     /// - Returns: The directory.
     /// - Throws: The errors of `DataDirectory.init`.
     static func openDirectory(
@@ -46,35 +45,24 @@ extension OpenedNode {
             directory.close()
             return try DataDirectory(settings.directory, on: disk)
         }
-        // If the old and the new list differ by one voter, every quorum of the old list shares a
-        // voter with every quorum of the new list. If they differ by more, both lists can have a
-        // quorum at the same time. An old list with a single voter is an exception. This voter had
-        // to be stopped to get the new list, so it no longer accepts writes with the old list.
-        if before.count > 1, before.symmetricDifference(voters).count > 1 {
-            logger.warning(
-                """
-                the voters were \(before.listed), and are now \(voters.listed). If other members \
-                still run with the old list, writes can be lost (docs/appendices/by-hand.md)
-                """)
-        }
         return directory
     }
 
-    /// Refuses what a start would refuse: a configuration without the other voters of these data.
-    /// Changes nothing.
-    package static func checkHasVoters(_ settings: NodeSettings, of directory: DataDirectory)
+    /// Refuses what a start would refuse: voters that do not follow from those of these data. Changes
+    /// nothing.
+    package static func checkVoters(_ settings: NodeSettings, of directory: DataDirectory)
         throws(StorageError)
     {
-        guard settings.ensemble.voters == [settings.id], try !directory.markers.members.exists(),
-            try directory.markers.voters() ?? [settings.id] != [settings.id],
-            try directory.hasLogs()
+        guard try !directory.markers.members.exists(), try directory.hasLogs(),
+            let before = try directory.markers.voters(),
+            !VoterChange(from: before, to: settings).isSafe
         else { return }
         let members = try directory.readableTree(skippingDamage: true).flatMap {
             Membership(in: $0)
         }
         // The start would use the members in the tree.
         if settings.allowsChanges, members?.version.beginsEpoch == false { return }
-        try directory.checkMayContinueAlone(as: settings.id, members: members)
+        try directory.checkMayContinue(with: settings, members: members)
     }
 
     /// Makes sure that a node can join an ensemble with this data directory. If the node has run
@@ -163,18 +151,33 @@ extension OpenedNode {
 }
 
 extension DataDirectory {
-    /// Refuses data that had other voters at the last start, unless the operator has created the file
-    /// `initialize`. `members` are those in the tree.
-    func checkMayContinueAlone(as id: PeerID, members: Membership?) throws(StorageError) {
-        guard !findings.hasInitializeMarker, var voters = try markers.voters() else { return }
-        // If the members were changed at run time, `aviary.members` is lost.
-        if let members, !members.version.beginsEpoch { voters.formUnion(members.voters) }
-        guard voters != [id] else { return }
+    /// Refuses configured voters that could form a quorum beside those of the last start, unless the
+    /// operator has created the file `initialize`. `members` are those in the tree.
+    func checkMayContinue(with settings: NodeSettings, members: Membership?) throws(StorageError) {
+        guard !findings.hasInitializeMarker, let saved = try markers.voters() else { return }
+        // Changes at run time are only in the tree, if `aviary.members` is lost.
+        let changed = members.flatMap { $0.version.beginsEpoch ? nil : Set($0.voters) }
+        if settings.ensemble.voters == [settings.id] {
+            let voters = saved.union(changed ?? [])
+            if VoterChange(from: voters, to: settings).isSafe { return }
+            throw .layout(
+                """
+                the data belong to an ensemble (voters: \(voters.listed)), but the configuration has no other \
+                server: add all lines server.N, even if only one server is left, or use aviary data restore. \
+                Only if the others are gone for good, and this node has all their writes, create the file \
+                \(markers.initialize.path) instead
+                """)
+        }
+        let lists = [saved, changed ?? saved]
+        if lists.contains(where: { VoterChange(from: $0, to: settings).isSafe }) { return }
+        // The data of another ensemble are held, and do not vote.
+        if let name = settings.clusterName, try markers.clusterName() ?? name != name { return }
         throw .layout(
             """
-            the data belong to an ensemble (voters: \(voters.listed)), but the configuration has no other \
-            server: add all lines server.N, even if only one server is left, or use aviary data restore. \
-            Only if the others are gone for good, and this node has all their writes, create the file \
+            the voters were \(saved.listed), and are now \(settings.ensemble.voters.listed). Both lists could \
+            elect a leader, so add or remove one voter at a time, on all members. If these are the data of \
+            another ensemble, use this node's own folder, or an empty one. Only if no member runs \
+            with another list any more, and most of the new voters have all writes, create the file \
             \(markers.initialize.path) instead
             """)
     }

@@ -69,6 +69,7 @@ extension OpenedNode {
         }
         let (sinceSnapshot, recent) = try opening.applyCommitted(recordingIn: history)
         try opening.chooseMembers()
+        try opening.checkConfiguredVoters()
         try opening.checkMayRunAlone()
         let (integrity, epochs) = try opening.assessIntegrity()
         let hasZooKeeperLog = try opening.hasZooKeeperLog()

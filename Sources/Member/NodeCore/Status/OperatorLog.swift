@@ -59,7 +59,7 @@ struct OperatorLog {
             else { return }
             logger.error(
                 """
-                server \(server) has an earlier disk than at its last start, so its vote does not count. \
+                server \(server) has an earlier disk than it had before, so its vote does not count. \
                 Start the other members: one of them has the writes that it has forgotten
                 """)
         case .awaitsEmptyVoters(let voters):

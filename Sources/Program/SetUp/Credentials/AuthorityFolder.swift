@@ -5,7 +5,7 @@ import Text
 
 /// The folder of `aviary certificates`. It prints a line for each file that it writes or keeps.
 package struct AuthorityFolder {
-    let directory: String
+    package let directory: String
     private let disk: any Disk
 
     init(_ directory: String, on disk: any Disk = PosixDisk()) {
@@ -13,7 +13,7 @@ package struct AuthorityFolder {
         self.disk = disk
     }
 
-    func path(_ name: String) -> String { directory + "/" + name }
+    package func path(_ name: String) -> String { directory + "/" + name }
 
     func has(_ name: String) throws -> Bool { try disk.exists(path(name)) }
 

@@ -80,7 +80,7 @@ struct Preflight {
             let ranAlone = try opened.markers.voters()?.count == 1
             if ranAlone, configuration.members.servers.count > 1 { return }
             try opened.check(belongsTo: configuration.myID)
-            try OpenedNode.checkHasVoters(NodeSettings(configuration), of: opened)
+            try OpenedNode.checkVoters(NodeSettings(configuration), of: opened)
         } catch {
             // A start creates the folders that are missing.
             if error.reason != .notFound { problems.append("\(error)") }

@@ -299,6 +299,8 @@ extension NodeSimulation {
         stranger = id
         count(.strangeDisk)
         addTrace("\(id) has a strange disk")
+        // A disk with quite other voters is refused. If the operator insists, it must be held.
+        if !self[id].opens(withVoters: ensemble.voters.sorted()) { self[id].createInitializeFile() }
         self[id].start()
     }
 }

@@ -174,7 +174,7 @@ package final class NodeSimulation {
     /// Runs only one trial.
     package func run(only trial: ShortTrial) throws(PropertyViolation) {
         defer { breakReferenceCycles() }
-        guard faults.hasHeartbeats || trial == .deletedFiles else { return }
+        guard faults.hasHeartbeats || [.deletedFiles, .mistakes].contains(trial) else { return }
         isChaotic = false
         haveAllComeBack = true
         try checkProgress(of: Set(ids))
@@ -191,6 +191,8 @@ package final class NodeSimulation {
             try SlowEnsembleTrial(in: self, ledBy: leader).checkToleranceOfSlowness()
         case .deletedFiles:
             try DeletedFilesTrial(in: self).run()
+        case .mistakes:
+            if memberChanges == nil { try OperatorMistakesTrial(in: self).run() }
         }
     }
 

@@ -126,7 +126,7 @@ final class SimulatedNode {
         repair = StateRepairPolicy(id: id)
         links = SimulatedLinks(of: self)
         let logger = Logger(label: "") { _ in TraceHandler { [unowned self] in didLog($0) } }
-        if life == 1, !environment.faults.beginsEmpty { allowEmptyDisk() }
+        if life == 1, !environment.faults.beginsEmpty { createInitializeFile() }
         let threads = SimulatedThreads(of: self)
         do throws(StorageError) {
             try finishRewriting(on: disk)
@@ -201,25 +201,25 @@ final class SimulatedNode {
         return again.peer.state
     }
 
-    /// Whether a copy of the disk opens with only this node's own line.
-    func opensAlone() -> Bool {
-        var alone = settings
-        alone.membership = .simulated(voters: [id], observers: [])
-        alone.ensemble = EnsembleMembers(quorum: alone.membership.quorum)
+    /// Whether a copy of the disk opens with the lines of these voters.
+    func opens(withVoters voters: [PeerID]) -> Bool {
+        var edited = settings
+        edited.membership = .simulated(voters: voters, observers: [])
+        edited.ensemble = EnsembleMembers(quorum: edited.membership.quorum)
         let copy = disk.copy()
         copy.restart()
         let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
         do throws(StorageError) {
-            _ = try OpenedNode.open(alone, on: copy, now: environment.now, logger: logger)
+            _ = try OpenedNode.open(edited, on: copy, now: environment.now, logger: logger)
             return true
         } catch {
             return false
         }
     }
 
-    /// Creates the marker file that allows an empty disk. An operator does this in an ensemble with
-    /// ZooKeeper servers.
-    private func allowEmptyDisk() {
+    /// Creates the marker file that allows an empty disk, or other voters. An operator does this in an
+    /// ensemble with ZooKeeper servers, or to force a start.
+    func createInitializeFile() {
         do throws(StorageError) {
             for folder in environment.faults.folders { try disk.makeDirectory(folder) }
             try disk.replaceContent(

@@ -21,6 +21,7 @@ struct OperatorMistakesTrial {
         environment.quietUntil = .max
         try startAlone()
         if voters.count == 1 { return try emptyOnlyVoter() }
+        try editServerLines()
         guard voters.count == 3 else { return }
         try environment.random.oneIn(2) ? mountEarlierDisk() : resetDisk()
     }
@@ -28,8 +29,26 @@ struct OperatorMistakesTrial {
     /// Opens a copy of a member's disk with only its own line.
     private func startAlone() throws(PropertyViolation) {
         let node = environment.nodes.first { !$0.isVoter } ?? voters[0]
-        guard !node.opensAlone() else { throw PropertyViolation("\(node.id) would lead alone") }
+        guard !node.opens(withVoters: [node.id]) else {
+            throw PropertyViolation("\(node.id) would lead alone")
+        }
         environment.count(.loneStartRefused)
+    }
+
+    /// Opens a copy of a voter's disk with one or two voters more, or fewer.
+    private func editServerLines() throws(PropertyViolation) {
+        let ids = voters.map(\.id)
+        let lists = [
+            ids + [101], ids + [101, 102], ids.dropLast(), ids.dropLast(2), ids.dropLast() + [101],
+        ]
+        for list in lists where list.count > 1 {
+            let isOneStep = Set(ids).symmetricDifference(list).count == 1
+            guard voters[0].opens(withVoters: list) == isOneStep else {
+                let verdict = isOneStep ? "is refused" : "could elect a second leader"
+                throw PropertyViolation("after the voters \(ids), the list \(list) \(verdict)")
+            }
+        }
+        environment.count(.distantVotersRefused)
     }
 
     private func emptyOnlyVoter() throws(PropertyViolation) {

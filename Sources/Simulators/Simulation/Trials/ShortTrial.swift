@@ -6,4 +6,5 @@ package enum ShortTrial: String, CaseIterable, Sendable {
     case failingLeaders = "failing-leaders"
     case slowEnsembles = "slow-ensembles"
     case deletedFiles = "deleted-files"
+    case mistakes
 }
