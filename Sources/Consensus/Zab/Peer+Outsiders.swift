@@ -52,12 +52,18 @@ extension Membership {
     }
 
     /// Whether a member has the same election address in both memberships; nil if one of them does
-    /// not tell this address. A server's own line may have the host `0.0.0.0`.
+    /// not tell this address.
     fileprivate func agrees(with other: Membership, on id: PeerID) -> Bool? {
-        guard let one = self[id], let another = other[id],
-            ![one.host, another.host].contains(where: ["0.0.0.0", "::"].contains)
-        else { return nil }
-        return one.electionPort == another.electionPort
-            && HostPort.canonical(one.host) == HostPort.canonical(another.host)
+        guard let one = self[id], let another = other[id] else { return nil }
+        return one.hasSameElectionAddress(as: another)
+    }
+}
+
+extension Server {
+    /// Nil if that cannot be told, because a server's own line may have the host `0.0.0.0`.
+    package func hasSameElectionAddress(as other: Server) -> Bool? {
+        if [host, other.host].contains(where: ["0.0.0.0", "::"].contains) { return nil }
+        return electionPort == other.electionPort
+            && HostPort.canonical(host) == HostPort.canonical(other.host)
     }
 }

@@ -89,7 +89,7 @@ extension Peer {
     }
 
     /// Whether the sender can be believed. ZooKeeper servers send no name. They are
-    /// believed if this server knows them, or if they know this server.
+    /// believed if this server knows them, or if it has data, and they know it.
     private func isOfThisEnsemble(
         _ notification: Notification, _ theirs: Membership, from sender: PeerID
     ) -> Bool {
@@ -97,6 +97,13 @@ extension Peer {
             return name == own
         }
         let known = state.memberships?.servers ?? []
+        let sharesClusterName =
+            state.clusterName != nil && notification.clusterName == state.clusterName
+        // An ensemble may still list the address of a machine that was emptied for another one.
+        if state.log.lastLogged == .zero, !sharesClusterName {
+            guard let listed = known.first(where: { $0.id == sender }) else { return false }
+            return theirs[sender]?.hasSameElectionAddress(as: listed) != false
+        }
         return known.contains { server in
             server.id == sender
                 || (server.id == state.id && theirs[state.id]?.hasAddresses(of: server) == true)

@@ -179,7 +179,7 @@ extension NodeSimulation {
         count(.changesWentSmoothly)
     }
 
-    private func checkAdminWriteSucceeds(_ write: Write) throws(PropertyViolation) {
+    func checkAdminWriteSucceeds(_ write: Write) throws(PropertyViolation) {
         guard let node = nodes.randomElement(using: &random) else { return }
         var isCommitted = false
         sendAdminWrite(write, at: node) { isCommitted = $0 }

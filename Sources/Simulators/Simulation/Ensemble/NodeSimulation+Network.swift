@@ -112,7 +112,8 @@ extension NodeSimulation {
     }
 
     private func send(_ notification: Notification, on link: NetworkLink) {
-        guard !network.blocked.contains(link) else { return }
+        // The members of another ensemble are not simulated.
+        guard link.to <= nodes.count, !network.blocked.contains(link) else { return }
         let node = self[link.to]
         let life = node.life
         // A vote overtakes another only if a connection is replaced, which is a fault.

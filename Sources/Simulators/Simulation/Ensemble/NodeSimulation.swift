@@ -96,7 +96,7 @@ package final class NodeSimulation {
         self.random = random
         hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
-        endsWithMistakes = memberChanges == nil && strangeDisk == nil && seed % 6 == 1
+        endsWithMistakes = strangeDisk == nil && seed % 6 == 1
         endsWithDeletions = strangeDisk == nil && seed % 8 == 6
         endsWithFailingLeaders = seed % 16 == 10
         hasKeys = seed % 7 == 2
@@ -192,7 +192,14 @@ package final class NodeSimulation {
         case .deletedFiles:
             try DeletedFilesTrial(in: self).run()
         case .mistakes:
-            if memberChanges == nil { try OperatorMistakesTrial(in: self).run() }
+            if memberChanges != nil {
+                try run(for: 3_000)
+                let members = Membership.simulated(
+                    voters: ids.prefix(3), observers: ids.dropFirst(3))
+                let version = leader?.replica?.peer.state.memberships?.committed.version
+                try checkAdminWriteSucceeds(.changeMembers(to: members, expected: version ?? .zero))
+            }
+            try OperatorMistakesTrial(in: self).run()
         }
     }
 

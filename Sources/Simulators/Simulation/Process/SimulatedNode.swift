@@ -87,6 +87,9 @@ final class SimulatedNode {
         Dictionary(uniqueKeysWithValues: recentDigests).mapValues { hasWrongDigests ? ~$0 : $0 }
     }
 
+    /// The lines `server.N` of a machine that was set up for another ensemble.
+    var otherLines: Membership?
+
     private var settings: NodeSettings {
         var options = Replica.Options()
         options.snapshots.transactions = environment.faults.snapshotInterval
@@ -97,11 +100,12 @@ final class SimulatedNode {
         // Smaller than in production. The allocated space is read at each start, and there are many
         // starts here.
         directory.preallocationBytes = 64 << 10
+        let members = otherLines ?? environment.configuredMembers
         var settings = NodeSettings(
-            id: id, ensemble: EnsembleMembers(quorum: environment.configuredMembers.quorum),
+            id: id, ensemble: EnsembleMembers(quorum: members.quorum),
             directory: directory
         )
-        settings.membership = environment.configuredMembers
+        settings.membership = members
         settings.allowsChanges = environment.memberChanges != nil
         settings.replica = options
         if !environment.faults.hasHeartbeats { settings.timing.silenceLimit = nil }

@@ -10,7 +10,7 @@ struct OperatorMistakesTrial {
     private let environment: NodeSimulation
     private let voters: [SimulatedNode]
 
-    /// - Precondition: The members are static, and all nodes follow one leader.
+    /// - Precondition: All members follow one leader.
     init(in environment: NodeSimulation) {
         self.environment = environment
         voters = environment.nodes.filter(\.isVoter).shuffled(using: &environment.random)
@@ -19,6 +19,7 @@ struct OperatorMistakesTrial {
     func run() throws(PropertyViolation) {
         guard environment.nodes.count > 1 else { return }
         environment.quietUntil = .max
+        if environment.memberChanges != nil { return try reuseAddress() }
         try startAlone()
         if voters.count == 1 { return try emptyOnlyVoter() }
         try editServerLines()
@@ -49,6 +50,26 @@ struct OperatorMistakesTrial {
             }
         }
         environment.count(.distantVotersRefused)
+    }
+
+    /// A member is emptied, and set up for another ensemble. Its first ensemble still calls it.
+    private func reuseAddress() throws(PropertyViolation) {
+        guard let leader = environment.leader,
+            let members = leader.replica?.peer.state.memberships?.committed,
+            !members.version.beginsEpoch,
+            let node = voters.first(where: { $0 !== leader && members.voters.contains($0.id) })
+        else { return }
+        environment.emptyDisk(of: node)
+        let lines = Membership.simulated(voters: [node.id, 101, 102], observers: [])
+        node.otherLines = lines
+        node.start()
+        environment.stop(leader, powerLoss: false)
+        leader.start()
+        try environment.run(for: 8_000)
+        guard node.replica?.peer.state.memberships?.committed.voters == lines.voters else {
+            throw PropertyViolation("\(node.id) has joined the ensemble that lists its address")
+        }
+        environment.count(.formerEnsembleIgnored)
     }
 
     private func emptyOnlyVoter() throws(PropertyViolation) {

@@ -73,6 +73,9 @@ private func change(to members: Membership) -> Proposal {
             config: try members([1, 2, 3]).text,
             candidateStatus: .init(epoch: 1, zxid: end, canLead: true, reachable: [1, 4]))
         guest.proposedConfig = try members([1, 2, 3, 4], version: end).text
+        // A server without data believes an unlisted one only under a common name.
+        guest.clusterName = Array("own".utf8)
+        server = PeerHarness(members: try members([1, 2, 3]), clusterName: "own")
         var votes: [Notification] = []
         for _ in 1...6 where server.status.role == .looking {
             votes += server.step(.notification(guest, from: 4)).notifications(to: 2)

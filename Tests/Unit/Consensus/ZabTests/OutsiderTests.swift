@@ -53,8 +53,19 @@ private func vote(
     @Test func `two equal addresses prove that the other members have moved`() throws {
         var server = PeerHarness(integrity: .empty, members: try members("a", "b", "c", "d", "e"))
         let moved = try members("a", "b", "x", "y", "z", version: zxid(1, 5))
-        server.step(vote(moved, of: 8))
+        server.step(vote(moved, of: 8, from: 2))
         #expect(server.peer.state.memberships?.committed == moved)
+    }
+
+    /// The sender has another address than in the server's list, or is not in that list.
+    @Test(arguments: [PeerID(3), 4], [nil, "own"])
+    func `a server without data believes an unlisted one only under a common name`(
+        sender: PeerID, name: String?
+    ) throws {
+        var server = PeerHarness(integrity: .empty, members: own, clusterName: name)
+        let theirs = try members("a", "b", "x", "y", version: zxid(1, 5))
+        server.step(vote(theirs, of: 8, cluster: name, from: sender))
+        #expect(server.peer.state.memberships?.committed == (name == nil ? own : theirs))
     }
 
     @Test func `new quorum ports make no outsider`() throws {
