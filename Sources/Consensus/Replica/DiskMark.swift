@@ -2,7 +2,7 @@ import JSON
 package import Jute
 package import ZnodeTree
 
-/// A transaction that a member had on its disk after its last start. It is a part of the member's
+/// A transaction that a member had on its disk a short time ago. It is a part of the member's
 /// record, so the others recognize an earlier disk of this member.
 ///
 /// - Source: docs/internals/zab.md, "Integrity".

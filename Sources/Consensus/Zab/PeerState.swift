@@ -171,8 +171,8 @@ package struct PeerState: Sendable {
         return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
     }
 
-    /// Whether a member whose log ends here has an earlier disk than the one with which it last
-    /// started. It has then forgotten what it acknowledged since. An empty disk votes only if the
+    /// Whether a member whose log ends here has an earlier disk than the one of its last
+    /// mark. It has then forgotten what it acknowledged since. An empty disk votes only if the
     /// operator has allowed that.
     ///
     /// - Source: docs/internals/zab.md, "Integrity".

@@ -51,6 +51,7 @@ package final class Core {
     let storage: NodeStorage
     let space: SpaceManager
     let writeQueue: WriteQueue
+    var diskMarkSchedule: DiskMarkSchedule = DiskMarkSchedule()
     var statusBuilder = StatusBuilder()
     var operatorLog: OperatorLog
     var knownServers: KnownServers
@@ -175,6 +176,7 @@ package final class Core {
         if statusBuilder.hasStoppedBeingOnlyVoter(replica, participation) { publishStatus() }
         flush()
         let now = now
+        if diskMarkSchedule.takeDue(now: now) { schedule { $0.renewDiskMark() } }
         if statusBuilder.isDue(now) || statusBuilder.extraBytes != replica.extraBytes {
             for input in space.checkSpaceAndLeadership(replica, now: now) { step(input) }
             publishStatus()

@@ -44,6 +44,18 @@ struct NodeAnnouncer {
         }
     }
 
+    /// Writes only the record. If it is missing, the next announcement makes it.
+    func renewMark() {
+        let marked = DiskMark.record(mark, announcement: data)
+        let step = TransactionStep(.setData(path: record, data: marked, version: -1))
+        submitAsNode(.transaction([step])) { outcome in
+            switch outcome {
+            case .committed, .refused: break
+            default: core.target?.diskMarkSchedule.retry(now: threads.now)
+            }
+        }
+    }
+
     private func handleOutcome(
         _ session: SessionID, replacing previous: SessionID?, _ outcome: WriteOutcome
     ) {

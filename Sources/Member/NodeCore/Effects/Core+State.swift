@@ -17,6 +17,7 @@ extension Core: ReplicaEnvironment {
             served.wasSecretDeleted = true
             operatorLog.reportDeletedSecret()
         }
+        diskMarkSchedule.note(result, now: threads.now)
         storage.history.applied(result)
         host.applied(result)
         service?.applied(result)
@@ -79,10 +80,27 @@ extension Core: ReplicaEnvironment {
             }
         }
         diskMark = mark
+        announcer(for: replica, marking: mark).announce(session)
+    }
+
+    /// Lets the other voters recognize a copy of this disk from before now.
+    func renewDiskMark() {
+        guard let replica, participation.isActive,
+            case let voters = replica.peer.state.ensemble.voters,
+            voters.count > 1, voters.contains(settings.id)
+        else { return }
+        beginBatch()
+        guard replica.status.isSynchronized, !replica.refusesGrowth else {
+            return diskMarkSchedule.retry(now: now)
+        }
+        diskMark = min(served.read { $0.lastApplied }, replica.peer.state.log.durable)
+        announcer(for: replica, marking: diskMark).renewMark()
+    }
+
+    private func announcer(for replica: Replica, marking mark: Zxid) -> NodeAnnouncer {
         NodeAnnouncer(
             ownPath: SystemPath.node(settings.id), record: SystemPath.member(settings.id),
             data: settings.announcement, mark: mark, link: replica.link, core: link,
-            threads: threads
-        ).announce(session)
+            threads: threads)
     }
 }

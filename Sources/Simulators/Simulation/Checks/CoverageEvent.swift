@@ -21,7 +21,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
 
     // An operator's mistakes.
     case loneStartRefused, emptyVoterWaited, earlierDiskIgnored, lossOfCommitsHeld
-    case distantVotersRefused, formerEnsembleIgnored
+    case distantVotersRefused, formerEnsembleIgnored, oldCopyIgnored
     case filesWrittenAgain, filesDeletedOnFullDisk, powerLostAfterDeletion
 
     // Synchronization, and recovery from losses.

@@ -24,7 +24,8 @@ struct OperatorMistakesTrial {
         if voters.count == 1 { return try emptyOnlyVoter() }
         try editServerLines()
         guard voters.count == 3 else { return }
-        try environment.random.oneIn(2) ? mountEarlierDisk() : resetDisk()
+        guard environment.random.oneIn(2) else { return try resetDisk() }
+        try environment.random.oneIn(2) ? mountEarlierDisk() : resetToOldCopy()
     }
 
     /// Opens a copy of a member's disk with only its own line.
@@ -39,7 +40,7 @@ struct OperatorMistakesTrial {
     /// Opens a copy of a voter's disk with one or two voters more, or fewer.
     private func editServerLines() throws(PropertyViolation) {
         let ids = voters.map(\.id)
-        let lists = [
+        let lists: [[PeerID]] = [
             ids + [101], ids + [101, 102], ids.dropLast(), ids.dropLast(2), ids.dropLast() + [101],
         ]
         for list in lists where list.count > 1 {
@@ -95,8 +96,20 @@ struct OperatorMistakesTrial {
         environment.count(.earlierDiskIgnored)
     }
 
-    /// A running member is copied, and later reset to the copy. Nothing can recognize that, so the
-    /// member that still has the writes must be held.
+    /// A running member is copied, and goes on for more than half a minute before it is reset.
+    private func resetToOldCopy() throws(PropertyViolation) {
+        let earlier = voters[0].disk.copy()
+        try environment.checkProgress(of: Set(environment.ids))
+        try environment.run(for: 33_000)
+        try environment.checkProgress(of: Set(environment.ids))
+        try forgetWrites(with: earlier, forksHistory: false)
+        try requireNoLeader("\(voters[0].id) has an old copy of its disk")
+        try environment.checkProgress(of: Set(environment.ids))
+        environment.count(.oldCopyIgnored)
+    }
+
+    /// A running member is copied just before another one stops, and later reset to the copy. Nothing
+    /// can recognize that, so the member that still has the writes must be held.
     private func resetDisk() throws(PropertyViolation) {
         let keeper = voters[2]
         try forgetWrites(with: voters[0].disk.copy(), forksHistory: true)
