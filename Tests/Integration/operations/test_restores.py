@@ -70,7 +70,8 @@ def test_a_removed_member_answers_votes_until_all_know(three):
     eventually(lambda: not is_open(d.election), "nothing is left to tell")
     for node in three:
         node.process.kill()
-    d.run("restore", "-y")
+    assert "has no CA" in refused(d.attempt("restore", "-y"))
+    d.run("restore", "-y", "--ca", a.data / "ca")
     assert d.start().run("get", "/kept") == "one"
 
 

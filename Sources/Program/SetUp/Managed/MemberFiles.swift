@@ -42,6 +42,21 @@ package struct MemberFiles: Sendable {
             in: directory)
     }
 
+    /// Deletes this node's copies of the CA's key, with which the machine's next owner could sign a
+    /// member's certificate. The key of an earlier CA stays, because it may be the only copy.
+    package func deleteAuthorityKey() throws {
+        guard let key = try disk.content(of: authority.path("ca.key")) else { return }
+        let aside = directory + "/set-aside"
+        let earlier =
+            try disk.exists(aside) ? disk.names(in: aside).filter { Int64($0) != nil } : []
+        // The present one comes last, so that an interrupted deletion is repeated.
+        for folder in earlier.map({ "\(aside)/\($0)/ca" }) + [authority.directory]
+        where try disk.content(of: folder + "/ca.key") == key {
+            try disk.remove(folder + "/ca.key")
+            try disk.syncDirectory(folder)
+        }
+    }
+
     /// Why the node must not start, and what to do; nil if it has all that it needs.
     func startObstacle(logDirectory: String?, isManaged: Bool) throws -> String? {
         do {

@@ -42,13 +42,21 @@ final class ManagedMember: Sendable {
             generation: generation, isDeclared: !configuration.ensemble.declared.isEmpty,
             onSuccessor: onSuccessor)
         peers.family = PeerRules.family(of: own)
-        authority = MemberAuthority(try files.authority.pair())
+        // A removed member has deleted the CA's key, and only tells the others of its removal.
+        let isRemoved = try files.removalReason() == .removed
+        let pair =
+            isRemoved
+            ? CertificateAuthority.Pair(
+                certificate: try PosixDisk().content(of: files.authority.path("ca.pem")) ?? [],
+                key: [])
+            : try files.authority.pair()
+        authority = MemberAuthority(pair)
         management = ManagedMemberInfo(
             authority: { [authority] in authority.pair }, key: own.key,
             url: configuration.memberURL,
             settings: configuration.ensembleSettings, peers: peers,
-            declared: try DeclaredSettings.bootstrapInfo(
-                of: configuration, authority: authority.pair)
+            declared: isRemoved
+                ? nil : try DeclaredSettings.bootstrapInfo(of: configuration, authority: pair)
         )
     }
 

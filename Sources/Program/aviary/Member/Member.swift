@@ -77,7 +77,12 @@ struct Member {
         backups?.cancel()
         await watch.stop()
         ports.server.stop()
+        // An operator may stop a member right after its removal.
+        maintenance?.refuseRemovedKeys()
         data.managed?.saveRemovalReason(logger: logger)
+        if data.managed?.removalReason() == .removed {
+            RemovedMember.deleteAuthorityKey(data.configuration, logger: logger)
+        }
         await ports.gateway.stop()
         // Clients that were waiting for a lock have now received an error. They do not know about
         // their entries in the lock's queue, so this node deletes the entries. Wait a moment

@@ -65,7 +65,7 @@ final class MembershipMaintenance: Sendable {
         }
     }
 
-    private func refuseRemovedKeys() {
+    func refuseRemovedKeys() {
         let versions = (node.served.accessVersion, node.status.membership.version)
         guard reviewed.withLock({ exchange(&$0, with: versions) }) != versions else { return }
         let registry = gateway.accessList?.members

@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import Node
 import NodeCore
@@ -18,8 +19,8 @@ enum RemovedMember {
             else {
                 return
             }
+            deleteAuthorityKey(configuration, logger: logger)
             let managed = try ManagedMember(configuration)
-            managed.renewCertificate(logger: logger)
             guard let tls = try SecurityFiles(configuration, managed: managed).members else {
                 return
             }
@@ -47,6 +48,22 @@ enum RemovedMember {
             if !Task.isCancelled {
                 logger.error("this node cannot tell the others of its removal: \(error)")
             }
+        }
+    }
+
+    /// Leaves a folder alone that the operator has linked, mounted or named in `cluster.ca`.
+    static func deleteAuthorityKey(_ configuration: Configuration, logger: Logger) {
+        let files = MemberFiles(in: configuration.dataDirectory)
+        var (data, folder, given) = (stat(), stat(), stat())
+        guard stat(configuration.dataDirectory, &data) == 0,
+            lstat(files.authority.directory, &folder) == 0, folder.st_mode & S_IFMT == S_IFDIR,
+            folder.st_dev == data.st_dev,
+            stat(configuration.texts["cluster.ca"] ?? "", &given) != 0
+                || (given.st_dev, given.st_ino) != (folder.st_dev, folder.st_ino)
+        else { return }
+        do { try files.deleteAuthorityKey() } catch {
+            logger.error(
+                "delete the CA's key from this machine, because this node cannot: \(error)")
         }
     }
 }
