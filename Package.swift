@@ -330,9 +330,9 @@ let package = Package(
             .program, "SetUp",
             uses: [
                 "APITypes", "Access", "AviaryKit", "Basics", "CProcess", "Commands", "DataTools",
-                "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "Pipeline", "Replica",
-                "Routes", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments,
-                logging,
+                "HTTPServer", "History", "JSON", "Jute", "Node", "NodeCore", "PeerTransport",
+                "Pipeline", "Replica", "Routes", "Settings", "Storage", "TLS", "Text", "Zab",
+                "ZnodeTree", arguments, logging,
             ], settings: unoptimized),
         // The program, which runs a member.
         .executable(

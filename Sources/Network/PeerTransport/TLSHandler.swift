@@ -12,6 +12,9 @@ package func startClientTLS(
 }
 
 extension Channel {
+    /// See `TLSStream.shownCertificate`.
+    var shownCertificate: Certificate? { tlsStream?.shownCertificate }
+
     /// The other side's certificate, if a handshake has checked one.
     ///
     /// - Throws: If the channel has no `TLSHandler`.

@@ -89,6 +89,16 @@ package final class TLSSession {
         peer != nil || check == .none || check == .client(isRequired: false)
     }
 
+    /// What the other side has sent, checked or not.
+    var shownCertificate: Certificate? {
+        var count: UInt32 = 0
+        guard let chain = gnutls_certificate_get_peers(session, &count), count > 0 else {
+            return nil
+        }
+        // One that cannot be read counts as none.
+        return try? Certificate(chain.pointee)
+    }
+
     private static func of(_ session: gnutls_session_t?) -> TLSSession? {
         gnutls_session_get_ptr(session).map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
     }

@@ -92,6 +92,8 @@ package final class TLSStream {
 
     /// The other side's certificate, after the handshake has checked it.
     package var peer: Certificate? { session.peer }
+    /// What the other side has sent, even if nothing has checked it.
+    package var shownCertificate: Certificate? { session.shownCertificate }
 
     /// Adds bytes that were received.
     package func receive(_ bytes: UnsafeRawBufferPointer) {

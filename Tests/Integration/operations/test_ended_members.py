@@ -1,6 +1,9 @@
 """What ends with a member: its vote as a clone, its place after a restore, and the CA's key."""
 
+import http.server
 import shutil
+import ssl
+import threading
 
 import pytest
 from harness.managed import is_open, refused
@@ -28,3 +31,32 @@ def test_a_removed_member_deletes_the_key_of_the_ca(three):
     c.wait_for_log("was removed")
     c.process.terminate()
     assert (c.folder / "mounted/ca.key").exists()
+
+
+@pytest.mark.parametrize("options", [(), ("--new-ca",)])
+def test_only_an_old_member_blocks_a_restore(founded, tmp_path, options):
+    a, b, c, _ = founded
+    b.join(a).wait_for_voters(1, 2)
+    a.process.terminate()
+    assert "old member 2 answers" in refused(a.attempt("restore", "--dry-run", *options))
+    b.process.pause()
+    assert "old member 2 answers" in refused(a.attempt("restore", "--dry-run", *options))
+    b.process.kill()
+
+    # Its address now belongs to another ensemble.
+    c.run("init", *b.place)
+    c.port = b.port
+    c.start()
+    eventually(lambda: is_open(b.election), "the stranger listens")
+    a.run("restore", "--dry-run", *options)
+    c.process.terminate()
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(c.data / "member.pem")
+    address = ("127.0.0.1", b.election)
+    with http.server.HTTPServer(address, http.server.BaseHTTPRequestHandler) as web:
+        web.socket = context.wrap_socket(web.socket, server_side=True)
+        threading.Thread(target=web.serve_forever, args=(0.05,), daemon=True).start()
+        a.run("restore", "--yes", *options)
+        web.shutdown()
+    assert a.start().run("get", "/kept") == "one"

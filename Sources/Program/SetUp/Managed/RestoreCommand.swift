@@ -116,7 +116,7 @@ package struct RestoreCommand: AsyncParsableCommand {
                         "`aviary \(pending.command.rawValue)` was interrupted here, and would be finished first."
                     )
                 }
-                try requireOldMembersStopped(pending)
+                try await requireOldMembersStopped(pending)
                 if pending.command != .restore { try confirm() }
                 present = try await present.resumed(by: .restore)
                 if pending.request == record.request {
@@ -143,7 +143,7 @@ package struct RestoreCommand: AsyncParsableCommand {
         guard present.isComplete else { return false }
         if try await present.isServing() { return true }
         guard try !present.home.hasRun(in: present.directory) else { return false }
-        try requireOldMembersStopped(done)
+        try await requireOldMembersStopped(done)
         // A folder may have got a newer backup meanwhile.
         guard let path = done.request["source"], path != present.directory else { return true }
         return try done.restoredZxid
@@ -181,15 +181,19 @@ package struct RestoreCommand: AsyncParsableCommand {
         record.isDrill = try isDrill(present, own)
         record.oldMembers =
             record.isDrill ? [] : state.oldMembers.map { "server.\($0.id)=\($0.addresses)" }
+        record.oldKeys = state.oldKeys
+        record.oldAuthorities =
+            (try present.earlierAuthorities() + [given?.certificate].compactMap(\.self))
+            .map { String(decoding: PEM.publicPart(of: $0), as: UTF8.self) }
         printAndFlush(
             try state.preview(plan, authority: describe(kept, present), isDrill: record.isDrill)
                 .joined(separator: "\n"))
         plan.printSettingChanges()
-        try requireOldMembersStopped(record)
+        try await requireOldMembersStopped(record)
         if dryRun { return }
         if !record.isDrill { try confirm() }
         try await present.home.stop(in: present.directory) {
-            try requireOldMembersStopped(record)
+            try await requireOldMembersStopped(record)
             try plan.checkPorts()
             try plan.write(content, for: record)
         }
@@ -223,13 +227,8 @@ package struct RestoreCommand: AsyncParsableCommand {
         return try present.lines.isEmpty && !hasBackups && present.data() == nil
     }
 
-    private func requireOldMembersStopped(_ record: SetUpRecord) throws {
-        let old = try record.oldMembers.flatMap { try Membership(parsing: Array($0.utf8)).servers }
-        guard
-            let running = old.first(where: { PortCheck.acceptsConnections(at: $0.electionAddress) })
-        else {
-            return
-        }
+    private func requireOldMembersStopped(_ record: SetUpRecord) async throws {
+        guard let running = try await OldMembers(of: record).firstRunning() else { return }
         throw SetUpError(
             """
             nothing was changed, because the old member \(running.id) answers at \(running.electionAddress). Stop it first. \

@@ -25,6 +25,7 @@ struct RestoredState {
     private var losesWrites: Bool = false
 
     private var tree: DataTree { restoration.tree }
+    var oldKeys: [String] { access?.members.records.map(\.key) ?? [] }
 
     /// `path` is nil for the node's own data. `logs` is the source's `dataLogDir`.
     init(

@@ -20,6 +20,9 @@ package struct SetUpRecord: Codable, Equatable, Sendable {
     var restoredZxid: String?
     /// The members that must not run during a restore, as `server.N=…`.
     var oldMembers: [String] = []
+    /// The fingerprints of their keys, and the certificates of their CAs. Version 0.9 has neither field.
+    var oldKeys: [String]?
+    var oldAuthorities: [String]?
     var isDrill: Bool = false
     var id: PeerID = 1
     /// In milliseconds since 1970. It names the folder in `set-aside`.
