@@ -60,3 +60,22 @@ def test_only_an_old_member_blocks_a_restore(founded, tmp_path, options):
         a.run("restore", "--yes", *options)
         web.shutdown()
     assert a.start().run("get", "/kept") == "one"
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_node_that_was_restored_elsewhere_ends_the_old_members(three, tmp_path, is_restarted):
+    a, b, c, d = three
+    a.run("snapshot", tmp_path / "backup")
+    for node in (a, b, c):
+        node.process.kill()
+    d.run("restore", tmp_path / "backup", "--ca", a.data / "ca", *d.place, "--yes")
+    d.start()
+    if is_restarted:
+        d.process.terminate()
+        d.start()
+    for node in (b, c):
+        node.process.start()
+    for node in (b, c):
+        node.wait_for_log("a restored ensemble has replaced")
+        assert not is_open(node.port) and (node.data / "ca/ca.key").exists()
+    assert d.run("get", "/kept") == "one"

@@ -136,9 +136,8 @@ struct RestoredState {
             ? "none."
             : """
             \(others.joined(separator: ", ")). They can only come back with an invitation.
-                       Keep them stopped until then, also across a reboot (systemctl disable --now aviary).
-                       They notice this restore only if they reach a member at an old address, with the same CA.
-                       Otherwise they go on as a second ensemble, whose writes are lost.
+                       This node ends each one that it reaches, if the CA stays the same.
+                       Otherwise keep them stopped, or they go on as a second ensemble, whose writes are lost.
             """
     }
 

@@ -76,7 +76,7 @@ package struct SetUpJournal {
     package func pending() throws -> SetUpRecord? { try read(Self.pendingName) }
 
     /// The last finished set-up; nil if version 0.4 has done it.
-    func finished() throws -> SetUpRecord? { try read(Self.doneName) }
+    package func finished() throws -> SetUpRecord? { try read(Self.doneName) }
 
     /// Keeps a second command out, until the result is released.
     func lock() throws -> any DiskLock {

@@ -90,6 +90,13 @@ final class MemberBackgroundTasks: Sendable {
                 if await prober.run() { data.managed?.recordRemoval() }
             }
         }
+        do {
+            if let caller = try OldMemberCaller(data) {
+                tasks.start(pause: .seconds(1), of: gateway) { _ in await caller.run() }
+            }
+        } catch {
+            logger.error("this node cannot call the members that it has replaced: \(error)")
+        }
         return backups.map { backups in Task { await backups.run() } }
     }
 
