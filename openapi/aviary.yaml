@@ -5789,6 +5789,9 @@ components:
         wouldLose: {$ref: '#/components/schemas/PendingLoss'}
         disk:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
+        instance: {type: string, description: A random id that is new at each start of the node.}
+        polls: {type: integer, format: int64, description: How many polls of other members it has begun since then.}
+        electionAddress: {type: string, description: The host and the election port in the node's own line.}
         peers:
           type: array
           description: How this node sees the other members.
@@ -5801,6 +5804,9 @@ components:
               failure:
                 oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Failure'}]
               lastContactMs: {type: [integer, 'null']}
+              instance: {type: string, description: The `instance` that has answered the last poll.}
+              poll: {type: integer, format: int64, description: The number of that poll.}
+              electionAddress: {type: string, description: 'Where it is listed, if the members were changed at run time.'}
               hears:
                 type: array
                 description: >-

@@ -76,6 +76,6 @@ def test_a_node_that_was_restored_elsewhere_ends_the_old_members(three, tmp_path
     for node in (b, c):
         node.process.start()
     for node in (b, c):
-        node.wait_for_log("a restored ensemble has replaced")
+        node.wait_for_log("replaced that of this node, so this node serves no clients")
         assert not is_open(node.port) and (node.data / "ca/ca.key").exists()
     assert d.run("get", "/kept") == "one"

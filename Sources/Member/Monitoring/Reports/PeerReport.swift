@@ -32,6 +32,12 @@ package struct PeerReport: Equatable, Sendable {
     /// The name of the ensemble in its data; nil if it has none yet.
     package var ensemble: String?
     package var setUp: MemberSetUp?
+    /// The random id of the member's process; nil if it runs 0.9.
+    package var instance: String?
+    /// How many polls of other members this process has begun.
+    package var polls: Int64?
+    /// The host and the election port in the member's own line.
+    package var electionAddress: String?
 
     /// What a member reports about a third member.
     package struct Peer: Equatable, Sendable {
@@ -42,6 +48,11 @@ package struct PeerReport: Equatable, Sendable {
         /// The members from which the third member receives messages, and how long ago it last
         /// received one. The third member has reported this itself.
         package var hears: [PeerID: Duration] = [:]
+        /// The third member's process that has answered the last poll, and the number of that poll.
+        package var instance: String?
+        package var poll: Int64?
+        /// Where the third member is listed, if the members were changed at run time.
+        package var electionAddress: String?
     }
 
     /// Parses a report. Nil if the report does not come from member `peer`. This happens if another
@@ -78,6 +89,9 @@ package struct PeerReport: Equatable, Sendable {
         wouldLose = PendingLoss(object["wouldLose"])
         ensemble = object["ensemble"]?.text
         setUp = MemberSetUp(object["setUp"])
+        instance = object["instance"]?.text
+        polls = object["polls"]?.figure
+        electionAddress = object["electionAddress"]?.text
         time = PeerReport.duration(object["time"])
         if let total = object["disk"]?["totalBytes"]?.figure,
             let free = object["disk"]?["freeBytes"]?.figure
@@ -94,12 +108,23 @@ package struct PeerReport: Equatable, Sendable {
             }
             var told = Peer(isUp: isUp, failure: other["failure"]?.text)
             told.lastContact = PeerReport.duration(other["lastContactMs"])
+            (told.instance, told.poll) = (other["instance"]?.text, other["poll"]?.figure)
+            told.electionAddress = other["electionAddress"]?.text
             for heard in other["hears"]?.array ?? [] {
                 guard let id = heard["id"]?.integer else { continue }
                 told.hears[id] = PeerReport.duration(heard["lastContactMs"])
             }
             peers[id] = told
         }
+    }
+
+    /// What the member has found under a number; nil if its version does not tell.
+    package func sighting(of member: PeerID) -> CopyCheck.Sighting? {
+        guard let instance, let polls else { return nil }
+        let found = peers[member].flatMap { told in
+            told.instance.flatMap { process in told.poll.map { (process: process, poll: $0) } }
+        }
+        return CopyCheck.Sighting(reporter: instance, polls: polls, found: found)
     }
 
     /// Whether the member reported as the leader of this ensemble, before another member took over.

@@ -9,6 +9,7 @@ import Replica
 import Storage
 import Synchronization
 import Zab
+import ZnodeTree
 
 extension ClusterMonitor {
     /// Updates the health of the other members, and logs what has changed.
@@ -136,12 +137,29 @@ extension ClusterMonitor {
     package func writeHealth(to json: inout JSONWriter) {
         let reports = datedReports
         let now = ContinuousClock.now
+        let (ensemble, members) = (node.served.lineage?.name, node.status.membership)
+        json.member("instance", instance)
+        json.member("polls", poller.begun)
+        json.member(
+            "electionAddress",
+            ifPresent: members[node.id]?.electionAddress.description)
         json.objects("peers", elements: node.status.otherMembers) { json, peer in
             let health = watch.detector.health(of: peer)
             json.member("id", peer)
             json.member("up", health.isUp)
             json.member("failure", health.failure?.rawValue)
             json.member("lastContactMs", health.heardAt.map { max(0, (now - $0).milliseconds) })
+            if let told = reports[peer], told.isReachable, told.poll.isProven, ensemble != nil,
+                told.report.ensemble == ensemble, members[peer].map(told.report.isFrom) == true,
+                let found = told.report.instance
+            {
+                json.member("instance", found)
+                json.member("poll", told.poll.number)
+                if members.version > .zero {
+                    json.member(
+                        "electionAddress", ifPresent: members[peer]?.electionAddress.description)
+                }
+            }
             json.array("hears") { json in
                 guard let told = reports[peer], told.isFresh else { return }
                 let age = now - told.receivedAt

@@ -53,6 +53,9 @@ package final class ClusterMonitor: Sendable {
     let parsedReports = Mutex<[PeerID: ParsedReport]>([:])
     /// Since when a member has had an open election connection while its HTTP port was closed.
     let withoutHTTPSince = Mutex<[PeerID: ContinuousClock.Instant]>([:])
+    /// Tells this run of the node from all others with its number.
+    let instance: String = hexadecimal(UInt64.random(in: .min ... .max))
+    let copyCheck: Mutex<CopyCheck>
     private let tasks = PeriodicTasks()
 
     /// - Parameters:
@@ -63,6 +66,7 @@ package final class ClusterMonitor: Sendable {
         self.node = node
         self.options = options
         self.backups = backups
+        copyCheck = Mutex(CopyCheck(process: instance))
         repair = Mutex(StateRepairPolicy(id: node.id))
         client = PeerClient(tls: options.tls) { node.served.secrets.first }
         historyFetcher = HistoryFetcher(node.history, client: client)

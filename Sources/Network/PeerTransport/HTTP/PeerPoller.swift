@@ -18,6 +18,8 @@ package final class PeerPoller: Sendable {
         /// 1970.
         package var askedAtWallClock: Duration?
         package var receivedAtWallClock: Duration?
+        /// The value of `begun` when the last answer was requested.
+        package var number: Int64 = 0
         /// Whether the latest attempt brought an answer.
         package var isReachable = false
         /// Whether the latest attempt was refused: no process listens at the address.
@@ -38,6 +40,7 @@ package final class PeerPoller: Sendable {
 
     private let path: String
     private let state = Mutex(State())
+    private let polls: Atomic<Int64> = Atomic(0)
     /// Each element makes the poller look for members that are due. It is true if it comes from the
     /// timer.
     private let looks: (stream: AsyncStream<Bool>, continuation: AsyncStream<Bool>.Continuation) =
@@ -59,6 +62,9 @@ package final class PeerPoller: Sendable {
 
     /// The results for every member, by id.
     package var reports: [PeerID: Report] { state.withLock { $0.reports } }
+
+    /// How many polls have begun.
+    package var begun: Int64 { polls.load(ordering: .sequentiallyConsistent) }
 
     /// Polls a member now, even if it was just polled.
     package func pollSoon(_ peer: PeerID) {
@@ -103,12 +109,13 @@ package final class PeerPoller: Sendable {
                     // A member is due if the next look would be clearly too late.
                     let age = interval - pause + PeerPoller.tick / 2
                     for (peer, address) in self.takeDuePeers(addresses(), age) {
+                        let number = self.polls.add(1, ordering: .sequentiallyConsistent).newValue
                         group.addTask {
                             var request = PeerRequest(path)
                             request.timeout = pollInterval
                             let asked = WallClock.now
                             let answer = await client.ask(request, of: peer, at: address)
-                            self.recordAnswer(peer, answer, asked: asked)
+                            self.recordAnswer(peer, answer, number: number, asked: asked)
                         }
                     }
                     if isSharedTimer {
@@ -147,7 +154,8 @@ package final class PeerPoller: Sendable {
         }
     }
 
-    private func recordAnswer(_ peer: PeerID, _ answer: PeerAnswer, asked: Duration) {
+    private func recordAnswer(_ peer: PeerID, _ answer: PeerAnswer, number: Int64, asked: Duration)
+    {
         let now = ContinuousClock.now
         state.withLock { state in
             state.underWay.remove(peer)
@@ -159,6 +167,7 @@ package final class PeerPoller: Sendable {
                 report.isReachable = true
                 report.isProven = if case .body = answer { true } else { false }
                 report.body = body
+                report.number = number
                 report.receivedAt = now
                 report.askedAtWallClock = asked
                 report.receivedAtWallClock = WallClock.now

@@ -59,6 +59,9 @@ struct Member {
             logger: logger)
     }
 
+    /// Why the member must not start again.
+    var removalReason: RemovalReason? { watch.removalReason }
+
     /// Reads the certificates and the tokens again.
     func reload() { data.security.reload(for: ports.gateway, logger: logger) }
 

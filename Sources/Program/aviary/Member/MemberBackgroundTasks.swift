@@ -4,6 +4,7 @@ import Monitoring
 import Node
 import SetUp
 import Settings
+import Synchronization
 
 /// What a member does besides serving: backups, and regular looks at its files and at the other members.
 /// It adds what it finds to the member's report.
@@ -16,6 +17,7 @@ final class MemberBackgroundTasks: Sendable {
     private let prober: PortProber?
     private let declared: BootstrapMonitor?
     private let losses: LostWritesMonitor
+    private let isCopy: Atomic<Bool> = Atomic(false)
     private let tasks: PeriodicTasks = PeriodicTasks()
 
     init(
@@ -48,14 +50,25 @@ final class MemberBackgroundTasks: Sendable {
         return report
     }
 
-    /// Asks the other members whether they still want this one.
+    /// Why this node must not start again.
+    var removalReason: RemovalReason? {
+        data.managed?.removalReason() ?? (isCopy.load(ordering: .relaxed) ? .copy : nil)
+    }
+
+    /// Asks the other members whether they still want this one, and whether it runs elsewhere.
     func requireStillMember() async throws(RemovalReason) {
+        async let runsElsewhere = members.isCopyAtStart()
+        await shakeHands()
+        isCopy.store(await runsElsewhere, ordering: .relaxed)
+        if let removalReason { throw removalReason }
+    }
+
+    private func shakeHands() async {
         guard let managed = data.managed, let tls = data.security.members else { return }
         async let handshakes = managed.handshakeWithOthers(of: data.node, with: tls)
         await declared?.checkForConflictingEnsemble()
         _ = await handshakes
         managed.saveRemovalReason(logger: logger)
-        if let removal = managed.removalReason() { throw removal }
     }
 
     /// - Returns: The task of the scheduled backups, which the caller must cancel.
@@ -69,6 +82,11 @@ final class MemberBackgroundTasks: Sendable {
             losses.scan()
             // The request that has removed this node may still wait for its answer.
             if data.managed?.removalReason(grace: .milliseconds(1_500)) != nil { onRestart() }
+        }
+        tasks.start(pause: .milliseconds(250), of: self) {
+            guard $0.members.isCopy else { return }
+            $0.isCopy.store(true, ordering: .relaxed)
+            onRestart()
         }
         tasks.start(pause: .seconds(1), of: leaderHandover) { await $0.reviewSuccessors() }
         if let declared {

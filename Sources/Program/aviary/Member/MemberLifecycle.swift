@@ -81,7 +81,9 @@ struct MemberLifecycle: Equatable {
     }
 
     private func initialTransition(after removal: RemovalReason?) -> (State, Action) {
-        if isDeclared { return (.bootstrapping, .bootstrap(isRemoved: removal != nil)) }
+        if isDeclared, removal != .copy {
+            return (.bootstrapping, .bootstrap(isRemoved: removal != nil))
+        }
         guard let removal else { return (.serving, .startMember) }
         return (.onStandby, .standBy(reason: removal.description))
     }

@@ -157,7 +157,7 @@ final class MemberRunner {
         beside.cancel()
         if await beside.value { sideTask = nil }
         await member.stop()
-        return member.data.managed?.removalReason()
+        return member.removalReason
     }
 
     /// Takes the new values of the keys that can change, and names the other keys that differ.
