@@ -71,14 +71,7 @@ package struct DataReplacement {
             DataTree, HistoricTransaction
         )
     {
-        var (tree, changes) = restoration.successorState()
-        for (path, data) in values {
-            let txn = Txn.setData(
-                path: path, data: data, version: (tree.stat(of: path)?.version ?? 0) + 1)
-            let header = TxnHeader(
-                session: .none, cxid: 0, zxid: restoration.base, time: now, type: txn.type)
-            changes += tree.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
-        }
+        var (tree, changes) = restoration.successorState(setting: values, now: now)
         for index in changes.indices { changes[index].position = Int32(index) }
         return (
             tree,

@@ -195,10 +195,14 @@ package struct Restoration: Sendable {
 
     /// Writes the new data directory, and reads the snapshot back to check it. Durable on return.
     ///
-    /// - Parameter output: The `dataDir`. It must be missing or empty.
+    /// - Parameters:
+    ///   - output: The `dataDir`. It must be missing or empty.
+    ///   - values: New values for some of the system's znodes.
     /// - Throws: `.refused` if the directory is not empty, `.disk`.
-    package func write(to output: String) throws(StorageError) {
-        try write(successorState().tree, to: output)
+    package func write(to output: String, setting values: [(ZnodePath, [UInt8])] = [])
+        throws(StorageError)
+    {
+        try write(successorState(setting: values, now: 1_000 * Int64(time(nil))).tree, to: output)
     }
 
     func write(_ tree: DataTree, to output: String) throws(StorageError) {
@@ -254,6 +258,21 @@ package struct Restoration: Sendable {
             return successor.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
         }
         return (successor, changes)
+    }
+
+    /// The same, with new values for some of the system's znodes. `now` is in milliseconds since 1970.
+    func successorState(setting values: [(ZnodePath, [UInt8])], now: Int64)
+        -> (tree: DataTree, changes: [Change])
+    {
+        var (tree, changes) = successorState()
+        for (path, data) in values {
+            let txn = Txn.setData(
+                path: path, data: data, version: (tree.stat(of: path)?.version ?? 0) + 1)
+            let header = TxnHeader(
+                session: .none, cxid: 0, zxid: base, time: now, type: txn.type)
+            changes += tree.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
+        }
+        return (tree, changes)
     }
 
     /// The text that `aviary data restore` prints.

@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import Commands
 import DataTools
@@ -103,7 +104,9 @@ extension DataCommand {
             }
             let restoration = resultOrExit("restoring") { disk throws(StorageError) in
                 let restoration = try Restoration(to: to?.point, from: source.open(on: disk))
-                try restoration.write(to: output)
+                let access = narrowedAccess(of: restoration, try source.open(on: disk))
+                try restoration.write(
+                    to: output, setting: access.map { [(SystemPath.access, $0.data)] } ?? [])
                 return restoration
             }
             if backup != nil {
@@ -112,6 +115,27 @@ extension DataCommand {
                     to: STDERR_FILENO)
             }
             for line in restoration.reportLines(output: output) { print(line.printable) }
+        }
+
+        /// The earlier state's access, without what the source has taken back since. Nil if it has
+        /// taken nothing back.
+        private func narrowedAccess(of restoration: Restoration, _ source: DataSource)
+            -> AccessList?
+        {
+            guard to != nil, let earlier = AccessList(in: restoration.tree) else { return nil }
+            let later: AccessList?
+            do {
+                later = try source.newestReadableTree().flatMap(AccessList.init(in:))
+            } catch {
+                // Damaged files are a reason to restore an earlier moment.
+                warn("access that was revoked after this moment works again: \(error)")
+                return nil
+            }
+            guard let later, earlier.grantsMore(than: later) else { return nil }
+            var narrowed = earlier
+            narrowed.restrict(to: later)
+            writeLine("aviary: access that was revoked later stays revoked", to: STDERR_FILENO)
+            return narrowed
         }
     }
 

@@ -78,6 +78,17 @@ package struct AccessList: Equatable, Sendable {
         settings = SharedSettings.narrowed(settings, by: [later.settings])
     }
 
+    /// Whether a later state of the same ensemble has taken back some of this access.
+    package func grantsMore(than later: AccessList) -> Bool {
+        var narrowed = self
+        narrowed.restrict(to: later)
+        // An issuer's keys change without any change of rights.
+        return narrowed.clients.credentials != clients.credentials
+            || narrowed.publicSubtrees != publicSubtrees || narrowed.settings != settings
+            || narrowed.issuers.rules != issuers.rules
+            || narrowed.issuers.issuers.map(\.name) != issuers.issuers.map(\.name)
+    }
+
     /// Removes a rule, or the credentials of a name. A tokens file can give a name both.
     package mutating func revoke(_ name: String, beside file: TokensFileEntries) throws(Problem) {
         if issuers.removeRule(name) != nil, !clients.names(at: .min, beside: file).contains(name) {

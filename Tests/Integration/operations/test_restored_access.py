@@ -2,7 +2,7 @@
 
 import re
 
-from harness import tls
+from harness import aviary, tls
 from harness.client import Client
 from harness.waiting import eventually
 
@@ -57,3 +57,19 @@ def test_a_backup_brings_back_nothing_that_the_node_knows_to_be_revoked(founded,
     assert "Access:    kept." in preview and "Public:" not in preview
     node.start().get("/v1/znodes/kept", kept).expect(200)
     node.get("/v1/znodes/kept", revoked).expect(401)
+
+
+def test_an_earlier_moment_brings_back_nothing_that_its_log_has_revoked(founded, tmp_path):
+    a, b, *_ = founded
+    revoked, kept = token_for(a, "revoked"), token_for(a, "kept")
+    a.run("access", "public", "/kept")
+    moment = a.get("/v1/znodes/kept").zxid
+    a.run("access", "revoke", "revoked")
+    a.run("access", "public", "/kept", "--remove")
+    a.process.terminate()
+    ended = aviary.run("data", "restore", a.data, "--to", moment, "--output", tmp_path / "earlier")
+    assert ended.returncode == 0 and "stays revoked" in ended.stderr, ended.stderr
+    (snapshot,) = (tmp_path / "earlier").glob("version-2/snapshot.*")
+    assert "Public:" not in b.run("restore", snapshot, "--new-ca", *b.place, "--yes")
+    b.start()
+    assert [b.get("/v1/znodes/kept", token).status for token in (revoked, kept)] == [401, 200]
