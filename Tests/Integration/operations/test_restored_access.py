@@ -4,6 +4,7 @@ import re
 
 from harness import aviary, tls
 from harness.client import Client
+from harness.managed import backups
 from harness.waiting import eventually
 
 
@@ -65,7 +66,7 @@ def test_an_earlier_moment_brings_back_nothing_that_its_log_has_revoked(founded,
     a.run("access", "public", "/kept")
     moment = a.get("/v1/znodes/kept").zxid
     a.run("access", "revoke", "revoked")
-    a.run("access", "public", "/kept", "--remove")
+    a.run("access", "public", "/kept", "--withdraw")
     a.process.terminate()
     ended = aviary.run("data", "restore", a.data, "--to", moment, "--output", tmp_path / "earlier")
     assert ended.returncode == 0 and "stays revoked" in ended.stderr, ended.stderr
@@ -73,3 +74,22 @@ def test_an_earlier_moment_brings_back_nothing_that_its_log_has_revoked(founded,
     assert "Public:" not in b.run("restore", snapshot, "--new-ca", *b.place, "--yes")
     b.start()
     assert [b.get("/v1/znodes/kept", token).status for token in (revoked, kept)] == [401, 200]
+
+
+def test_a_revocation_is_backed_up_at_once(founded):
+    a, b, *_ = founded
+    tokens = {name: token_for(a, name) for name in ("first", "second", "kept")}
+    regular = eventually(lambda: backups(a), "the founder's first backup")
+    # A node looks at the list twice a second, and at its start.
+    a.process.terminate()
+    a.start()
+    for name in ("first", "second"):
+        a.get("/v1/znodes/kept", tokens[name]).expect(200)
+        with a.client() as http:
+            revoked = int(http.delete(f"/v1/access/{name}").zxid, 16)
+        eventually(lambda r=revoked: backups(a)[-1] >= r, "a backup follows")
+        eventually(lambda: backups(a)[:-1] == regular, "it replaces the one before")
+    a.process.kill()
+    b.run("restore", a.folder / "backups", "--new-ca", *b.place, "--yes")
+    b.start()
+    assert [b.get("/v1/znodes/", token).status for token in tokens.values()] == [401, 401, 200]

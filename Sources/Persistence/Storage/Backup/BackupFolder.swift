@@ -134,10 +134,11 @@ package struct BackupFolder: Sendable {
     ///   - entry: The snapshot.
     ///   - file: The snapshot's file.
     ///   - keep: How many backups to keep, including this one. Values below 1 count as 1.
-    /// - Returns: The backups that were removed, the oldest first.
+    ///   - replaced: A backup that this one makes spare.
+    /// - Returns: The backups that were removed.
     /// - Throws: `.disk`, `.damagedSnapshot` if the copy differs from the original.
     package func add(
-        _ entry: CatalogEntry, _ file: any DiskFile, keep: Int
+        _ entry: CatalogEntry, _ file: any DiskFile, keep: Int, replacing replaced: Zxid? = nil
     ) throws(StorageError) -> [Zxid] {
         let name = SnapshotName(entry.zxid)
         let names = try disk.names(in: path)
@@ -170,7 +171,9 @@ package struct BackupFolder: Sendable {
         try disk.write(manifest(of: entry), as: name.fileName + Self.manifestSuffix, in: path)
         try disk.rename(temporary, to: path + "/" + name.fileName)
         try disk.syncDirectory(path)
-        return try removeOld(keep: keep, newest: entry.zxid)
+        let spare = try list().filter { $0 == replaced }
+        try remove(spare)
+        return try spare + removeOld(keep: keep, newest: entry.zxid)
     }
 
     /// The backups, the newest first. `newest` is the last one that the node has made.
@@ -192,15 +195,19 @@ package struct BackupFolder: Sendable {
     }
 
     func removeOld(keep: Int, newest: Zxid) throws(StorageError) -> [Zxid] {
-        let old = try listByAge(newest: newest).dropFirst(max(1, keep))
-        for zxid in old.reversed() {
+        let old = Array(try listByAge(newest: newest).dropFirst(max(1, keep)).reversed())
+        try remove(old)
+        return old
+    }
+
+    private func remove(_ old: [Zxid]) throws(StorageError) {
+        for zxid in old {
             let file = path + "/" + SnapshotName(zxid).fileName
             // If a crash leaves only the manifest, the next `add` removes it.
             try disk.removeIfPresent(file)
             try disk.remove(file + Self.manifestSuffix)
         }
         if !old.isEmpty { try disk.syncDirectory(path) }
-        return old.reversed()
     }
 }
 

@@ -24,6 +24,8 @@ package final class BackupSchedule: Sendable {
         package var ahead: [String] = []
         /// The zxid of the last backup that this process has made.
         package fileprivate(set) var newest: Zxid = Zxid(rawValue: .max)
+        /// Whether that backup was taken before its time.
+        fileprivate var isNewestUrgent: Bool = false
         /// The last measurement; nil if the backups have a disk of their own.
         fileprivate var backupSpace: BackupSpace?
         /// The epoch in which the backups were last compared with the ensemble's history.
@@ -101,12 +103,24 @@ package final class BackupSchedule: Sendable {
         return status
     }
 
-    /// Takes backups until the task is cancelled.
-    package func run(_ snapshot: @escaping Snapshot) async {
-        var pause = await resume()
-        while (try? await Task.sleep(for: pause)) != nil {
-            await takeBackup(snapshot)
-            pause = interval
+    /// Takes backups until the task is cancelled. `isUrgent` tells whether one is due before its time.
+    /// Such backups replace each other, so a burst of them pushes no regular one out.
+    package func run(_ snapshot: @escaping Snapshot, isUrgent: @Sendable () -> Bool = { false })
+        async
+    {
+        var due = ContinuousClock.now + (await resume())
+        var nextUrgent = ContinuousClock.now
+        while (try? await Task.sleep(until: min(due, .now + .milliseconds(500)))) != nil {
+            let start = ContinuousClock.now
+            if due <= start {
+                await takeBackup(snapshot)
+                due = .now + interval
+            } else if nextUrgent <= start, isUrgent() {
+                await takeBackup(snapshot, isUrgent: true)
+                // They take at most a fifth of the time, and a failure is not repeated at once.
+                nextUrgent =
+                    .now + max(status.isFailing ? .seconds(60) : .seconds(1), (.now - start) * 4)
+            }
         }
     }
 
@@ -139,12 +153,13 @@ package final class BackupSchedule: Sendable {
     }
 
     /// Takes one backup.
-    package func takeBackup(_ snapshot: Snapshot) async {
+    package func takeBackup(_ snapshot: Snapshot, isUrgent: Bool = false) async {
         current.withLock { $0.busySince = .now }
         defer { current.withLock { $0.busySince = nil } }
         do {
             let zxid = try await snapshot()
-            try await queue.run { () throws(StorageError) in try self.copy(zxid) }
+            try await queue.run { () throws(StorageError) in try self.copy(zxid, isUrgent: isUrgent)
+            }
         } catch {
             // If the node is stopping, this is not a failure: the next start takes the backup.
             if !Task.isCancelled { recordFailure(error) }
@@ -159,7 +174,7 @@ package final class BackupSchedule: Sendable {
         logger.error("the backup to \(folder.path) failed: \(error)")
     }
 
-    private func copy(_ zxid: Zxid) throws(StorageError) {
+    private func copy(_ zxid: Zxid, isUrgent: Bool) throws(StorageError) {
         guard let (entry, file) = try catalog.open(zxid) else {
             throw .damagedSnapshot(
                 path: SnapshotName(zxid).fileName, problem: "it was removed, or cannot be read")
@@ -174,7 +189,8 @@ package final class BackupSchedule: Sendable {
         {
             _ = environment.reclaim(wanted)
         }
-        let removed = isNew ? try folder.add(entry, file, keep: keep) : []
+        let replaced = isUrgent && status.isNewestUrgent ? status.newest : nil
+        let removed = isNew ? try folder.add(entry, file, keep: keep, replacing: replaced) : []
         let now = clock()
         current.withLock { status in
             if isNew { status.taken += 1 }
@@ -182,6 +198,7 @@ package final class BackupSchedule: Sendable {
             status.sizeBytes = entry.sizeBytes
             status.time = now
             status.newest = zxid
+            status.isNewestUrgent = isUrgent && (isNew || status.isNewestUrgent)
         }
         try freeSpace()
         guard isNew else { return }

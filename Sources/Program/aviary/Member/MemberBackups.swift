@@ -67,7 +67,13 @@ struct MemberBackups: Sendable {
         while isManaged, !node.served.read({ $0.hasAccessList }) {
             guard await SharedTimer.sleep(for: .milliseconds(200)) else { return }
         }
-        await schedule.run { try await currentSnapshot() }
+        let access = BackedUpAccess(node.served)
+        await schedule.run {
+            access.noteBackup()
+            return try await currentSnapshot()
+        } isUrgent: {
+            access.isNarrowed(hasBackupFailed: schedule.status.isFailing)
+        }
     }
 
     /// The snapshot of the last backup if nothing has changed since, and otherwise a new one.
