@@ -35,12 +35,13 @@ import Testing
         }
     }
 
-    /// One follower has left. Single commits still reach the other one, so it has no doubts, while the
-    /// writes that it forwards wait behind lost packets.
+    /// If single commits still reach a follower, it has no doubts, while the writes that it forwards
+    /// wait behind lost packets. Rarely, a seed then misses the limit for a lossy leader.
     @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes a minute"))
     func `a lossy leader that still commits holds up no follower's writes`() async throws {
         let outcome = await onOwnThread {
-            Result { () throws(PropertyViolation) in try SeedRunner().run(788_544_637_575) }
+            Result { () throws(PropertyViolation) in try SeedRunner(only: .lossyLeaders).run(2_760)
+            }
         }
         let broken = try outcome.get().broken
         withKnownIssue("docs/guides/guarantees.md names this case") { #expect(broken == nil) }
