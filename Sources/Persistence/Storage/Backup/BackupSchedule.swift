@@ -110,6 +110,7 @@ package final class BackupSchedule: Sendable {
     {
         var due = ContinuousClock.now + (await resume())
         var nextUrgent = ContinuousClock.now
+        // The sleep throws only on cancellation, which ends the schedule.
         while (try? await Task.sleep(until: min(due, .now + .milliseconds(500)))) != nil {
             let start = ContinuousClock.now
             if due <= start {

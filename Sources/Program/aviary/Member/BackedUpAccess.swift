@@ -3,7 +3,7 @@ import Replica
 import Synchronization
 import ZnodeTree
 
-/// Notices when the newest backup would give somebody access that has been taken back.
+/// Notices when the newest backup still grants access that has been revoked.
 final class BackedUpAccess: Sendable {
     private struct State {
         var version: Int
