@@ -3096,6 +3096,8 @@ paths:
         with it, and no node may be able to tell you. So note when you sent the last `keepalive` that
         got 200, or else this request. A holder or leader must have stopped its work `timeoutMs` after
         that, so begin to stop about a third earlier. Stop at once after 410 `session-expired`.
+
+        After a restore, the answer is 503 `just-restored` for `maxSessionTimeout`.
       parameters:
         - $ref: '#/components/parameters/requestID'
         - $ref: '#/components/parameters/requestTimeout'
@@ -5954,6 +5956,7 @@ components:
         - needs-aviary-leader
         - no-quorum
         - electing
+        - just-restored
         - node-behind
         - overloaded
         - stopping

@@ -39,14 +39,15 @@ extension Replica {
     /// Sends a request to the leader. Must not be called while the replica performs an effect.
     ///
     /// - Returns: The cxid of the transaction that will answer the request; nil if the request was
-    ///   not sent, because the leader's role is ending.
+    ///   not sent, because the leader's role is ending, or because of the `RestoreWait`.
     @export(interface)
     package func relay(
         _ operation: Operation, session: SessionID, identities: [Identity], now: Milliseconds
     ) -> Int32? {
         guard canRelay else { return nil }
-        defer { performPendingEffects(now) }
         let code = operation.code
+        if code == .createSession, restoreWaitLeft(now) ?? 0 > 0 { return nil }
+        defer { performPendingEffects(now) }
         let cxid = code == .createSession ? 0 : writes.nextNumber()
         guard let leadership else {
             let request = ForwardedRequest(

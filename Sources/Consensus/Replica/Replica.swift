@@ -58,6 +58,7 @@ package final class Replica {
     var gateway = GatewaySession.none
     var sessionIDs: SessionIDGenerator
     var ownership = SessionOwnership()
+    var restoreWait: RestoreWait
     var keepalives = Keepalives()
     var used = UsedSessions()
     var kinds = MemberKinds()
@@ -127,6 +128,7 @@ package final class Replica {
         self.options = options
         self.environment = environment
         self.random = random
+        restoreWait = RestoreWait(timeoutMs: options.maxSessionTimeoutMs)
         keySweep = KeySweep(retention: options.keyRetentionMs)
         writes = WritesInFlight(
             numbers: RequestNumbers(
@@ -167,6 +169,7 @@ package final class Replica {
                 leadership?.renew(own, for: options.maxSessionTimeoutMs, now: now)
             }
             leadership?.expireSessionsAndZnodes(now)
+            if status.isSynchronized, restoreWaitLeft(now) == 0 { leadership?.endRestoreWait(now) }
             openGatewaySession(now)
             expireRequests(now)
             endKeepalives(dueAt: now)

@@ -8,7 +8,7 @@ package import Jute
 /// The lineage is stored in `/aviary/lineage`, with one line for each entry:
 ///
 ///     ensemble 5c6a0be2f5f7d1a3 in-tags
-///     history 5c6a0be2f5f7d1a3
+///     history 5c6a0be2f5f7d1a3 waits
 ///     discarded 0000000100000007 0010000000000000
 ///     replaced 09d20b1b3a6e4c55
 ///
@@ -22,6 +22,9 @@ package struct Lineage: Equatable, Sendable {
     /// Whether entity tags name the ensemble. Those of an ensemble that 0.8 has created do not, so that
     /// its clients' tags stay valid during an upgrade. 0.8 skips the word that says this.
     package var isInTags: Bool = false
+    /// Whether clients of the replaced ensemble may still believe in their sessions. A restore sets it,
+    /// and a leader clears it when they have timed out. 0.9 skips the word that says this.
+    package var awaitsOldSessions: Bool = false
     /// The parts that recoveries have discarded, in order.
     package var discarded: [Branch] = []
     /// Earlier ensembles that an administrator has replaced with this one, in order. A member that
@@ -80,7 +83,7 @@ extension Lineage {
             let numbers = words.dropFirst().compactMap { UInt64($0, radix: 16) }
             switch (words.first, numbers.count) {
             case ("ensemble", 1): (ensemble, isInTags) = (numbers[0], words.last == "in-tags")
-            case ("history", 1): history = numbers[0]
+            case ("history", 1): (history, awaitsOldSessions) = (numbers[0], words.last == "waits")
             case ("replaced", 1): replaced.append(numbers[0])
             // An earlier version of Aviary wrote this line after a restore.
             case ("restored", 1): break
@@ -112,8 +115,8 @@ extension Lineage {
 
     /// The data of `/aviary/lineage`.
     package var data: [UInt8] {
-        var text =
-            "ensemble \(hexadecimal(ensemble))\(isInTags ? " in-tags" : "")\nhistory \(hexadecimal(history))\n"
+        var text = "ensemble \(hexadecimal(ensemble))\(isInTags ? " in-tags" : "")\n"
+        text += "history \(hexadecimal(history))\(awaitsOldSessions ? " waits" : "")\n"
         for branch in discarded { text += "discarded \(branch.fork) \(branch.base)\n" }
         for name in replaced { text += "replaced \(hexadecimal(name))\n" }
         return Array(text.utf8)

@@ -28,6 +28,8 @@ package struct Restoration: Sendable {
     /// The first zxid of the new ensemble.
     package var base: Zxid { Zxid(epoch: epoch, counter: 0) }
     let source: DataSource
+    /// Whether no client of the old ensemble can use the new one. A drill does not wait for old sessions.
+    package var isDrill: Bool = false
 
     /// The epoch of the new ensemble: the number of seconds since 2020. So a later restore has a
     /// higher epoch, even if its source is older. A small random number is added. Otherwise, two
@@ -244,8 +246,9 @@ package struct Restoration: Sendable {
         }
         var txn = Txn.error(.ok)
         if let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) {
-            let next = lineage.replaced(
+            var next = lineage.replaced(
                 by: .random(in: .min ... .max), after: zxid, from: base)
+            next.awaitsOldSessions = !isDrill
             txn = .setData(path: SystemPath.lineage, data: next.data, version: stat.version + 1)
         }
         let ends: [(SessionID, Txn)] = tree.sessions.map {

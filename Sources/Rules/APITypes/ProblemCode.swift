@@ -279,6 +279,10 @@ package final class ProblemCode: Equatable, Sendable {
         "electing", 503, "Electing",
         "This node has no leader: the ensemble is electing one, or too few members run.",
         isRetryable: true)
+    package static let justRestored = ProblemCode(
+        "just-restored", 503, "Just restored",
+        "The ensemble was just restored. It opens no session until those of the old ensemble have timed out.",
+        isRetryable: true)
     package static let nodeBehind = ProblemCode(
         "node-behind", 503, "Node is behind",
         "This node did not reach the requested zxid in time, or is too far behind to be ready.",
@@ -393,7 +397,8 @@ extension ProblemCode: CaseIterable {
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
         otherEnsemble,
         preconditionRequired, busy, throttled, tooManyKeys, headersTooLarge, internalError,
-        needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
+        needsAviaryLeader, noQuorum, electing, justRestored, nodeBehind, overloaded, stopping,
+        outcomeUnknown,
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, badIssuer,
         needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,

@@ -125,6 +125,11 @@ private struct WriteRefusals {
                 path: path)
         case .needsAviaryLeader: return Problem(.needsAviaryLeader, path: path)
         case .tooManyKeys: return Problem(.tooManyKeys, detailOfTooManyKeys, path: path)
+        case .restoreWait(let leftMs):
+            return Problem(
+                .justRestored,
+                "The ensemble was just restored, and old clients may still believe in their locks. Sessions open again in \((leftMs + 999) / 1_000) s."
+            )
         case .noSpace: return Problem(.noSpace, causeOfNoSpace, path: path)
         }
     }

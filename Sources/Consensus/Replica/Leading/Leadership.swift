@@ -18,6 +18,7 @@ final class Leadership {
     /// Transactions that are proposed and not committed yet, in order.
     private var prepared: Deque<TxnRecord> = []
     private var refusesGrowth = false
+    private var hasEndedRestoreWait: Bool = false
 
     init(
         _ consensus: SharedPeer, served: ServedTree, options: Replica.Options,
@@ -257,6 +258,14 @@ final class Leadership {
     /// sessions that it has opened itself.
     func mayWrite(_ server: PeerID?, under session: SessionID) -> Bool {
         tracker.owner(of: session).map { $0 == server } ?? true
+    }
+
+    /// Records that the old ensemble's sessions have timed out, so that no node waits for them again.
+    func endRestoreWait(_ now: Milliseconds) {
+        guard !hasEndedRestoreWait, var lineage = served.lineage else { return }
+        hasEndedRestoreWait = true
+        lineage.awaitsOldSessions = false
+        proposeInternally(.setData(path: SystemPath.lineage, data: lineage.data, version: -1), now)
     }
 
     /// Closes expired sessions, and deletes empty containers and expired TTL znodes.

@@ -114,6 +114,12 @@ extension Replica {
         }
     }
 
+    /// See `RestoreWait.timeLeft`. A ZooKeeper leader would never end the wait for good.
+    func restoreWaitLeft(_ now: Milliseconds) -> Milliseconds? {
+        restoreWait.timeLeft(
+            isRequested: isAviaryLeading && served.lineage?.awaitsOldSessions == true, now: now)
+    }
+
     // MARK: This node's session
 
     /// Opens the node's own session, unless this session is already open or being created.

@@ -70,6 +70,11 @@ extension Replica {
         guard status.isSynchronized, let session = session(for: write, now) else {
             return writes.park(write)
         }
+        if case .createSession = write.write, case .client = write.completion,
+            let left = restoreWaitLeft(now), left > 0
+        {
+            return completeWrite(write, .refused(.init(.restoreWait(leftMs: left))))
+        }
         if write.caller.session == session, isOwnedByOtherNode(session) {
             return completeWrite(write, .refused(.init(.sessionMoved)))
         }

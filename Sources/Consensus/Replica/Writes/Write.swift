@@ -307,6 +307,8 @@ package enum WriteOutcome: Sendable {
         case noSpace
         /// The write has a key, and the records of keys have used their share of this node's memory.
         case tooManyKeys
+        /// The ensemble was restored, and opens no client's session yet.
+        case restoreWait(leftMs: Milliseconds)
     }
 
     package enum Unavailability: Sendable {

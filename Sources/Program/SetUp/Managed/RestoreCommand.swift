@@ -179,6 +179,7 @@ package struct RestoreCommand: AsyncParsableCommand {
         var record = asked
         record.restoredZxid = "\(state.restoration.zxid)"
         record.isDrill = try isDrill(present, own)
+        content.state?.restoration.isDrill = record.isDrill
         record.oldMembers =
             record.isDrill ? [] : state.oldMembers.map { "server.\($0.id)=\($0.addresses)" }
         record.oldKeys = state.oldKeys
