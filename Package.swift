@@ -448,8 +448,8 @@ let package = Package(
         .tests(
             .rules, "AccessTests",
             uses: [
-                "APITypes", "Access", "Edits", "JSON", "JWT", "Jute", "Replica", "TLSTesting",
-                "TestSupport", "Zab", "ZnodeTree",
+                "APITypes", "Access", "Edits", "JSON", "JWT", "Jute", "Replica", "Simulation",
+                "TLSTesting", "TestSupport", "Zab", "ZnodeTree",
             ]),
         .tests(
             .rules, "EditsTests",

@@ -43,8 +43,16 @@ package enum LostWrites {
     package static func writeSnapshot(of folder: String, in scratch: String) throws(StorageError)
         -> String
     {
+        let tree = try Restoration(to: nil, from: open(folder, linkedIn: scratch)).tree
+        let store = SnapshotStore(on: PosixDisk(), in: scratch)
+        return store.path(of: try store.write(tree))
+    }
+
+    /// Makes one data directory of a folder's snapshots and logs, with links in the empty folder `scratch`.
+    package static func open(_ folder: String, linkedIn scratch: String) throws(StorageError)
+        -> DataSource
+    {
         let disk = PosixDisk()
-        // Links make one data directory of the snapshots and the logs.
         let version = scratch + "/" + FileNames.version
         try disk.makeDirectory(version)
         for part in try parts(of: folder, on: disk) {
@@ -56,9 +64,7 @@ package enum LostWrites {
                 }
             }
         }
-        let tree = try Restoration(to: nil, from: DataSource(scratch, on: disk)).tree
-        let store = SnapshotStore(on: disk, in: scratch)
-        return store.path(of: try store.write(tree))
+        return try DataSource(scratch, on: disk)
     }
 
     /// Whether an absolute path lies where a node sets data aside.

@@ -125,9 +125,15 @@ extension DataCommand {
             guard to != nil, let earlier = AccessList(in: restoration.tree) else { return nil }
             let later: AccessList?
             do {
-                later = try source.newestReadableTree().flatMap(AccessList.init(in:))
+                let (values, isDamaged) = try source.values(of: [SystemPath.access])
+                later = values[SystemPath.access]?.last.map { AccessList(data: $0.data) }
+                if isDamaged {
+                    warn(
+                        "the log is damaged, so a later revocation may be unknown; read `aviary access list`"
+                    )
+                }
             } catch {
-                // Damaged files are a reason to restore an earlier moment.
+                // Files that cannot be read are a reason to restore an earlier moment.
                 warn("access that was revoked after this moment works again: \(error)")
                 return nil
             }

@@ -74,7 +74,7 @@ package struct AccessList: Equatable, Sendable {
     package mutating func restrict(to later: AccessList) {
         clients.restrict(to: later.clients)
         issuers.restrict(to: later.issuers)
-        publicSubtrees.restrict(to: later.publicSubtrees)
+        publicSubtrees.withdraw { top, _ in later.publicSubtrees.publicationZxid(of: top) == nil }
         settings = SharedSettings.narrowed(settings, by: [later.settings])
     }
 
@@ -102,8 +102,12 @@ extension AccessList {
     /// Nil if access is not replicated.
     package init?(in tree: DataTree) {
         guard tree.hasAccessList else { return nil }
+        self.init(data: (tree.data(of: SystemPath.access) ?? nil) ?? [])
+    }
+
+    package init(data: [UInt8]) {
         // Only nodes write this value. If it is damaged nevertheless, it gives no rights.
-        let json = (try? JSONParser.parse((tree.data(of: SystemPath.access) ?? nil) ?? [])) ?? .null
+        let json = (try? JSONParser.parse(data)) ?? .null
         self.init(
             clients: ClientRegistry(json), members: MemberRegistry(json),
             settings: json["settings"]?.strings ?? [:], publicSubtrees: PublicSubtrees(json),

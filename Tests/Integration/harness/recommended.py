@@ -60,13 +60,14 @@ class RecommendedEnsemble:
             "a member leads",
         )
 
-    def diverge(self, survivor, paths):
+    def diverge(self, survivor, paths, also_lost=lambda: None):
         """Writes "paid" to the paths, and resets the other members to a copy from before.
 
         They then serve without these writes, and `survivor` starts with them.
         """
         others = [node for node in self.members if node is not survivor]
         self._copy_data(others)
+        also_lost()
         self._pay(survivor, paths)
         lost_epoch = survivor.cluster()["epoch"]
         survivor.process.terminate()

@@ -93,3 +93,38 @@ def test_a_revocation_is_backed_up_at_once(founded):
     b.run("restore", a.folder / "backups", "--new-ca", *b.place, "--yes")
     b.start()
     assert [b.get("/v1/znodes/", token).status for token in tokens.values()] == [401, 401, 200]
+
+
+def test_a_survivor_that_joins_repeats_its_revocations(founded, tmp_path):
+    a, b, c, _ = founded
+    b.join(a).wait_for_voters(1, 2)
+    tokens = [token_for(a, name) for name in ("revoked", "kept")]
+    for path in ("/kept", "/open"):
+        a.run("access", "public", path)
+    a.run("snapshot", tmp_path / "backup")
+    b.run("access", "revoke", "revoked")
+    b.run("access", "public", "/kept", "--withdraw")
+    for node in (a, b):
+        node.process.kill()
+    c.run("restore", tmp_path / "backup", "--ca", a.data / "ca", *c.place, "--yes")
+    tokens.append(token_for(c.start(), "new"))
+    c.get("/v1/znodes/", tokens[0]).expect(200)
+
+    b.join(c, "--yes").wait_for_log("are in force again")
+    c.wait_until_current()
+    assert [c.get("/v1/znodes/", token).status for token in tokens] == [401, 200, 200]
+    listed = c.run("access", "list")
+    assert "/open" in listed and "/kept" not in listed
+    eventually(lambda: list(b.data.rglob("revocations-repeated")), "it is not done again")
+
+
+def test_a_survivor_that_is_approved_repeats_its_revocations(recommended):
+    a, _, survivor = recommended.members
+    tokens = [token_for(a, name) for name in ("revoked", "kept")]
+    recommended.diverge(survivor, ["/late"], lambda: survivor.run("access", "revoke", "revoked"))
+    tokens.append(token_for(a, "new"))
+    eventually(lambda: survivor.cluster()["recovery"]["state"] == "held", "it is held")
+    survivor.run("recovery", "approve", "--reason", "test", "--yes")
+    survivor.wait_for_log("are in force again")
+    a.wait_until_current()
+    assert [a.get("/v1/znodes/", token).status for token in tokens] == [401, 200, 200]

@@ -1,5 +1,5 @@
 import Basics
-import Jute
+package import Jute
 
 /// The records that have become complete with one piece of a snapshot.
 package struct SnapshotBatch: Sendable {
@@ -14,10 +14,20 @@ package struct SnapshotBatch: Sendable {
     var bytes: [UInt8] = []
     var records: [Record] = []
     /// Whether more bytes are needed, the snapshot is complete, or an error follows the records.
-    var end = Result<SnapshotLoader.Progress, SnapshotError>.success(.needsMore)
+    package internal(set) var end = Result<SnapshotLoader.Progress, SnapshotError>.success(
+        .needsMore)
 
     /// Whether the snapshot ends in this batch, or cannot be read further.
     package var isLast: Bool { end != .success(.needsMore) }
+
+    /// A znode other than the root; nil if this batch does not have it.
+    package func znode(at wanted: ZnodePath) -> (data: [UInt8], stat: StoredStat)? {
+        for case .znode(let znode, let path, let data, _) in records
+        where bytes[path].elementsEqual(wanted.bytes) {
+            return (data.map { Array(bytes[$0]) } ?? [], znode.record.stat)
+        }
+        return nil
+    }
 }
 
 /// The first step of loading a snapshot: reads its records, and computes their checksums.

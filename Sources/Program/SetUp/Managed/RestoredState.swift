@@ -166,7 +166,7 @@ struct RestoredState {
         let revoked =
             knowsRevocations
             ? "What this node's newer data no longer have stays revoked."
-            : "Revoke again any of them that you revoked after this state."
+            : "Revoke again any of them that you revoked after this state, unless a member that knows of it will join."
         return [
             "Source:    \(origin)",
             "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",

@@ -20,9 +20,8 @@ final class LostWritesMonitor: Sendable {
         self.logger = logger
     }
 
-    var remarks: [MemberSetUp.Remark] {
-        folders.withLock { $0 }.map { .init(.writesSetAside, $0.quotedForShell) }
-    }
+    var found: [String] { folders.withLock { $0 } }
+    var remarks: [MemberSetUp.Remark] { found.map { .init(.writesSetAside, $0.quotedForShell) } }
 
     func scan() {
         do {

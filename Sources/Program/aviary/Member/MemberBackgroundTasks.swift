@@ -83,6 +83,10 @@ final class MemberBackgroundTasks: Sendable {
             // The request that has removed this node may still wait for its answer.
             if data.managed?.removalReason(grace: .milliseconds(1_500)) != nil { onRestart() }
         }
+        let revocations = LostRevocations(node: data.node, logger: logger)
+        tasks.start(pause: .milliseconds(500), of: losses) {
+            await revocations.repeatAll(in: $0.found)
+        }
         tasks.start(pause: .milliseconds(250), of: self) {
             guard $0.members.isCopy else { return }
             $0.isCopy.store(true, ordering: .relaxed)

@@ -153,6 +153,23 @@ package struct ClientRegistry: Equatable, Sendable {
         takenOver.formUnion(later.takenOver)
     }
 
+    /// This list's entry for a credential of another state, perhaps with another end.
+    func version(of other: Credential) -> Credential? {
+        credentials.first {
+            $0.created == other.created && $0.principal.proof == other.principal.proof
+        }
+    }
+
+    /// Removes credentials, and lets no other one end later than it does in another state.
+    mutating func restrict(to other: ClientRegistry, removing revoked: [Credential]) {
+        credentials = credentials.filter { !revoked.contains($0) }.map { own in
+            var own = own
+            own.expires = [own.expires, other.version(of: own)?.expires].compactMap(\.self).min()
+            return own
+        }
+        takenOver.formUnion(other.takenOver.subtracting(other.credentials.map(\.principal.proof)))
+    }
+
     private func requireNoLine(for name: String, in file: TokensFileEntries) throws(Problem) {
         if name == "admin-token" {
             throw Problem(

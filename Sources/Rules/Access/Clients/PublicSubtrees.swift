@@ -48,9 +48,11 @@ package struct PublicSubtrees: Equatable, Sendable {
         starts = rest
     }
 
-    /// Keeps only the subtrees that are public in a later state too.
-    mutating func restrict(to later: PublicSubtrees) {
-        starts = starts.filter { later.publicationZxid(of: $0.key) != nil }
+    /// When exactly this subtree became public.
+    func start(of top: ZnodePath) -> Zxid? { starts[top] }
+
+    mutating func withdraw(where isWithdrawn: (_ top: ZnodePath, _ start: Zxid) -> Bool) {
+        starts = starts.filter { !isWithdrawn($0.key, $0.value) }
     }
 
     func write(to json: inout JSONWriter) {

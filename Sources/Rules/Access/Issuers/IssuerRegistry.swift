@@ -70,6 +70,12 @@ package struct IssuerRegistry: Equatable, Sendable {
         rules = rules.filter { later.rules.contains($0) && self[$0.issuer] != nil }
     }
 
+    /// Nil removes the issuer, with its rules.
+    mutating func replace(_ name: String, with other: Issuer?) {
+        issuers = issuers.compactMap { $0.name == name ? other : $0 }
+        if other == nil { rules.removeAll { $0.issuer == name } }
+    }
+
     mutating func removeRule(_ name: String) -> ClaimRule? {
         rules.firstIndex { $0.name == name }.map { rules.remove(at: $0) }
     }

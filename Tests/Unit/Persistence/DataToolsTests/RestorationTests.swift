@@ -209,6 +209,22 @@ import ZnodeTree
         }
     }
 
+    @Test func `a znode's values are read from snapshots, and from logs behind damage`() throws {
+        let disk = MemoryDisk()
+        _ = try history(on: disk)
+        let paths: Set<ZnodePath> = ["/b", "/late", "/never"]
+        let whole = try DataSource("data", on: disk).values(of: paths)
+        #expect(Set(whole.values.keys) == ["/b", "/late"] && !whole.isDamaged)
+
+        // Only a snapshot has /b now, and only a log has /late.
+        for log in try disk.logs(in: "data/version-2").dropLast() {
+            try disk.open("data/version-2/" + FileNames.log(log), .update).write([0xFF], at: 40)
+        }
+        let rest = try DataSource("data", on: disk).values(of: paths)
+        #expect(rest.isDamaged)
+        #expect(rest.values.mapValues(\.last?.zxid) == whole.values.mapValues(\.last?.zxid))
+    }
+
     @Test func `states below the oldest snapshot are out of reach`() throws {
         let disk = MemoryDisk()
         let moments = try history(on: disk)
