@@ -104,6 +104,11 @@ extension NodeSimulation {
     func checkFullRecovery() throws(PropertyViolation) {
         addTrace("all come back")
         let hadWrongDigests = nodes.contains(where: \.hasWrongDigests)
+        if let end = nodes.map(\.lastHangEnds).max(), end > now {
+            // The leader may drop such a node at any time until then.
+            try checkProgress(of: Set(ids))
+            try run(for: max(0, end - now))
+        }
         try checkProgress(of: Set(ids))
         try checkRepair()
         // The repair may have begun at the end of `checkProgress`, and must finish too.

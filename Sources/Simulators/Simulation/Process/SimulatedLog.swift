@@ -35,6 +35,7 @@ final class SimulatedLog: LogThread, @unchecked Sendable {
         let duration = if case .write = first { environment.faults.syncDelay } else { Int64(3) }
         if case .write = first { runNext() }
         let extraDelay = max(node.extraSyncDelay, node.diskHangsUntil - environment.now)
+        node.lastHangEnds = max(node.lastHangEnds, node.diskHangsUntil)
         threads.inBackground(after: extraDelay + environment.randomDelay(duration)) { [self] in
             if !jobs.isEmpty { runNext() }
             isBusy = false

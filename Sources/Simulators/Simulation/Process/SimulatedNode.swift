@@ -37,6 +37,8 @@ final class SimulatedNode {
     var unanswered: Set<Int> = []
     /// Until this time, no sync of the disk ends.
     var diskHangsUntil: Int64 = 0
+    /// A sync that has begun to hang goes on until this time, even if the disk is healed.
+    var lastHangEnds: Int64 = 0
     /// By how many milliseconds a slow disk delays each sync.
     var extraSyncDelay: Int64 = 0
 
