@@ -395,6 +395,12 @@ let package = Package(
             ]),
         // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
         .testSupport(
+            "LeakSearch",
+            uses: [
+                "Access", "GatewayTesting", "HTTPServer", "History", "JSON", "Jute", "Node",
+                "Pipeline", "Replica", "Routes", "Simulation", "ZnodeTree",
+            ]),
+        .testSupport(
             "ClientTesting",
             uses: ["Basics", "ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"]),
         // For tests with certificates.
@@ -409,9 +415,10 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "APITypes", "Access", "ClientProtocol", "ClientTesting", "Gateway",
-                "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "Monitoring",
-                "Node", "NodeCore", "PeerTransport", "Pipeline", "Replica", "Simulation", "Storage",
-                "TLS", "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
+                "GatewayTesting", "HTTPServer", "History", "JSON", "JWT", "Jute", "LeakSearch",
+                "Monitoring", "Node", "NodeCore", "PeerTransport", "Pipeline", "Replica",
+                "Simulation", "Storage", "TLS", "TLSTesting", "Zab", "ZnodeTree", arguments,
+                logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -480,7 +487,8 @@ let package = Package(
             uses: [
                 "APITypes", "Access", "AdminResources", "Basics", "COpenAPI", "DataResources",
                 "Edits", "Gateway", "GatewayTesting", "HTTPServer", "History", "JSON", "JWT",
-                "Jute", "Monitoring", "Node", "NodeCore", "Pipeline", "Replica", "Routes",
+                "Jute", "LeakSearch", "Monitoring", "Node", "NodeCore", "Pipeline", "Replica",
+                "Routes",
                 "Simulation", "Storage", "TLSTesting", "TestSupport", "Zab", "ZnodeTree", logging,
             ]),
         .tests(

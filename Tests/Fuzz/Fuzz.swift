@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import GatewayTesting
+import LeakSearch
 import Simulation
 
 /// Looks for inputs that end the process: random requests to the gateway of a lone node, damaged
@@ -26,11 +27,15 @@ struct Fuzz: AsyncParsableCommand {
     @Option(help: "Tries the inputs of such a file again.")
     var replay: String?
 
+    @Option(help: "Looks for leaks of secrets instead, in so many seeds from --seed on.")
+    var leaks: UInt64?
+
     /// How many requests a node gets before the next one takes its place.
     private static let requestsPerNode = 20_000
 
     func run() async throws {
         if let replay { return try await self.replay(Journal.read(replay)) }
+        if let leaks { return try await searchLeaks(in: leaks) }
         let seed = seed ?? .random(in: .min ... .max)
         let journal = try Journal(journal)
         print("seed \(seed), inputs in \(self.journal)")
@@ -74,6 +79,20 @@ struct Fuzz: AsyncParsableCommand {
         }
         let answers = seen.summary.sorted { $0.key < $1.key }.map { "\($0.value) × \($0.key)" }
         print("\(count) inputs, and nothing has ended; answers: \(answers.joined(separator: ", "))")
+    }
+
+    /// Prints the shortest story of each kind of leak.
+    private func searchLeaks(in count: UInt64) async throws {
+        let first = seed ?? .random(in: 0..<1 << 40)
+        let search = try await LeakSearch(seeds: first..<first + count)
+        let kinds = Dictionary(grouping: search.leaks, by: \.kind).sorted { $0.key < $1.key }
+        for (kind, leaks) in kinds {
+            guard let leak = leaks.min(by: { $0.story.count < $1.story.count }) else { continue }
+            print("\(leaks.count) × \(kind), such as in the seed \(leak.seed):\n\(leak.story)\n")
+        }
+        print(
+            "\(count) seeds from \(first): \(search.leaks.count) leaks; never seen: \(search.gaps)")
+        if !search.leaks.isEmpty || count >= 100 && !search.gaps.isEmpty { throw ExitCode.failure }
     }
 
     private func replay(_ inputs: [Input]) async throws {

@@ -163,7 +163,7 @@ package final class HTTPBodyStream: Sendable {
 // MARK: - The connection's side, on the loop's thread
 
 extension HTTPBodyStream {
-    enum Piece {
+    package enum Piece {
         case bytes(Int)
         /// There is nothing to send now, so the connection must be suspended.
         case drained
@@ -185,7 +185,9 @@ extension HTTPBodyStream {
     ///   - buffer: The memory to which the bytes are copied.
     ///   - suspend: Called if there are still no bytes. The stream's lock is held then.
     /// - Returns: The number of bytes, or why there are none.
-    func next(into buffer: UnsafeMutableRawBufferPointer, orElse suspend: () -> Void) -> Piece {
+    package func next(into buffer: UnsafeMutableRawBufferPointer, orElse suspend: () -> Void)
+        -> Piece
+    {
         let (piece, action) = state.withLock { state -> (Piece?, (@Sendable () -> Void)?) in
             (state.take(into: buffer), state.drainedAction)
         }
