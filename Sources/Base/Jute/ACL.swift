@@ -70,6 +70,9 @@ package struct ACL: Hashable, Sendable {
 
     /// `world:anyone` with every permission.
     package static let open = [ACL(.all, .anyone)]
+    /// In a request to create a znode: the leader gives it the ACL that its parent has at that moment.
+    /// ZooKeeper and 0.9 refuse it.
+    package static let inherited: [ACL] = [ACL(.all, Identity(scheme: "aviary", id: "above"))]
     /// See `IdempotencyKey.acl`. Each write of the clients contains it, so it is not parsed or
     /// encoded again.
     package static let ofKeyRecords: [ACL] = [

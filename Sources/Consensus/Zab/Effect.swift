@@ -146,6 +146,8 @@ package struct Status: Equatable, Sendable {
     package var synchronizedBy: Synchronization?
     /// Whether the leader is an Aviary server. An Aviary leader says so in LEADERINFO.
     package var isLedByAviary = false
+    /// Whether the leader knows `ACL.inherited`. It says that in LEADERINFO too.
+    package var leaderCopiesACLs: Bool = false
     /// Why the server is excluded until an administrator decides; nil if it is not excluded.
     package var hold: HoldReason?
 

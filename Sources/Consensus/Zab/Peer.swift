@@ -196,13 +196,15 @@ package struct Peer: Sendable {
         Status(
             role: state.hasVote ? .following : .observing, phase: learner.statusPhase,
             leader: learner.leader, epoch: learner.epoch ?? state.acceptedEpoch,
-            synchronizedBy: learner.synchronizedBy, isLedByAviary: learner.isLedByAviary)
+            synchronizedBy: learner.synchronizedBy, isLedByAviary: learner.isLedByAviary,
+            leaderCopiesACLs: learner.leaderCopiesACLs)
     }
 
     private func status(of leader: Leader) -> Status {
         Status(
             role: .leading, phase: leader.statusPhase, leader: state.id,
-            epoch: leader.epoch ?? state.acceptedEpoch, isLedByAviary: true)
+            epoch: leader.epoch ?? state.acceptedEpoch, isLedByAviary: true,
+            leaderCopiesACLs: true)
     }
 
     // MARK: Doubt

@@ -63,7 +63,8 @@ package struct DryRun {
         _ write: Write, in tree: DataTree, for caller: Caller, extraBytes: Int
     ) throws(WriteOutcome.Refusal) -> RequestCompiler.Compiled {
         let compiled = try RequestCompiler(
-            tree: tree, leaderTakesGuards: true, extraBytes: extraBytes, for: caller
+            tree: tree, leaderTakesGuards: true, leaderCopiesACLs: true, extraBytes: extraBytes,
+            for: caller
         ).compile(write)
         let size = RequestSize(compiled.operation)
         guard size.fits(extraBytes: extraBytes - spareBytes) else { throw .init(size.refusal) }

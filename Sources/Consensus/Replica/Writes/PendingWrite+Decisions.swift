@@ -18,14 +18,12 @@ extension PendingWrite {
     ///   - compiler: Has the served tree.
     ///   - refusal: The leader's refusal of the last attempt. This node's tree is now as new as the
     ///     leader's tree was. So if the request is the same again, the refusal is final.
-    ///   - isLeading: Whether this node leads, and has applied all that it has committed. If that is no
-    ///     longer true, it cannot commit the write either.
     ///   - maxAttempts: How often a write may be sent.
     ///   - others: Has the budgets.
     /// - Returns: The next step.
     func plan(
         with compiler: RequestCompiler, after refusal: WriteOutcome.Refusal?,
-        isLeading: Bool = false, maxAttempts: Int,
+        maxAttempts: Int,
         among others: inout WritesInFlight
     ) -> Plan {
         if !viewIsFresh, write.comparesACL(in: compiler.tree) { return .readFirst }
@@ -47,8 +45,8 @@ extension PendingWrite {
             return viewIsFresh
                 ? .end(.refused(write.refinedRefusal(error, in: compiler.tree))) : .readFirst
         }
-        // The client may just have protected the folder at another node.
-        if new.copiesACL, !viewIsFresh, !isLeading { return .readFirst }
+        // Under an older leader: the client may just have protected the folder at another node.
+        if new.copiesACL, !viewIsFresh { return .readFirst }
         if let refusal {
             if new.operation == compiled?.operation { return .end(.refused(refusal)) }
             // Requests with many operations get fewer attempts, because each attempt takes seconds.

@@ -79,13 +79,10 @@ extension Replica {
             return completeWrite(write, .refused(.init(.sessionMoved)))
         }
         let compiler = RequestCompiler(
-            tree: served.view(), leaderTakesGuards: isAviaryLeading, extraBytes: extraBytes,
-            for: write.caller)
-        let isLeading =
-            leadership != nil && compiler.tree.lastApplied >= peer.state.log.lastCommitted
+            tree: served.view(), leaderTakesGuards: isAviaryLeading,
+            leaderCopiesACLs: status.leaderCopiesACLs, extraBytes: extraBytes, for: write.caller)
         switch write.plan(
-            with: consume compiler, after: refusal, isLeading: isLeading,
-            maxAttempts: options.maximumAttempts,
+            with: consume compiler, after: refusal, maxAttempts: options.maximumAttempts,
             among: &writes)
         {
         case .end(let outcome):

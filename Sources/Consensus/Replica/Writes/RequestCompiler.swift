@@ -84,6 +84,8 @@ package struct RequestCompiler: Sendable {
     package let tree: DataTree
     /// Whether the leader checks guards. Only an Aviary leader does.
     package let leaderTakesGuards: Bool
+    /// Whether the leader gives a new znode its parent's ACL. If not, this node must know that ACL.
+    private let leaderCopiesACLs: Bool
     /// See `Replica.extraBytes`.
     let extraBytes: Int
     private let caller: Caller
@@ -91,9 +93,14 @@ package struct RequestCompiler: Sendable {
     /// - Parameters:
     ///   - tree: The committed state.
     ///   - leaderTakesGuards: Whether the leader checks guards.
+    ///   - leaderCopiesACLs: Whether the leader knows `ACL.inherited`.
     ///   - extraBytes: By how much a request may exceed the default limit.
     ///   - caller: The client.
-    package init(tree: DataTree, leaderTakesGuards: Bool, extraBytes: Int = 0, for caller: Caller) {
+    package init(
+        tree: DataTree, leaderTakesGuards: Bool, leaderCopiesACLs: Bool = false,
+        extraBytes: Int = 0, for caller: Caller
+    ) {
+        self.leaderCopiesACLs = leaderCopiesACLs
         self.tree = tree
         self.extraBytes = extraBytes
         self.leaderTakesGuards = leaderTakesGuards
@@ -255,11 +262,11 @@ package struct RequestCompiler: Sendable {
     private func create(
         _ path: ZnodePath, data: [UInt8], creation: CreateOptions
     ) throws(Refusal) -> Compiled {
-        var resolver = StepResolver(tree, for: caller)
+        var resolver = StepResolver(tree, for: caller, leaderCopiesACLs: leaderCopiesACLs)
         let ancestors = creation.parents ? try resolver.createAncestors(of: path) : []
         let operation = Operation.create(
             CreateOperation(
-                path: path, data: data, acl: creation.acl ?? resolver.copyACL(for: path),
+                path: path, data: data, acl: creation.acl ?? resolver.inheritedACL(for: path),
                 mode: creation.mode ?? .persistent(sequential: false)))
         var compiled =
             ancestors.isEmpty
@@ -393,12 +400,17 @@ package struct RequestCompiler: Sendable {
         var all: [Operation] = []
         var compiled = Compiled(operation: .multi([]), indices: [])
         var resolver =
-            steps.contains(where: StepResolver.isNeeded) ? StepResolver(tree, for: caller) : nil
+            steps.contains { StepResolver.isNeeded(for: $0) || $0.copiesACL && !leaderCopiesACLs }
+            ? StepResolver(tree, for: caller, leaderCopiesACLs: leaderCopiesACLs) : nil
         // Documents, undo, rollbacks and imports write notes themselves.
         var protection = caller.identities.contains(.restorer) ? nil : NoteProtection(for: caller)
         for (index, var step) in steps.enumerated() {
             do throws(Refusal) {
                 if let ancestors = try resolver?.resolve(&step) { all += ancestors }
+                if step.copiesACL, leaderCopiesACLs, case .create(var create) = step.operation {
+                    create.acl = ACL.inherited
+                    step.operation = .create(create)
+                }
                 try protection?.check(&step.operation, in: tree)
                 if let acl = step.acl, case .setData(let path, _, _) = step.operation {
                     if let created = resolver?.createdACLs[path] {

@@ -8,20 +8,23 @@ struct StepResolver {
 
     private let tree: DataTree
     private let caller: Caller
+    private let leaderCopiesACLs: Bool
     /// The values that earlier steps have written; nil for a deleted znode.
     private var written: [ZnodePath: [UInt8]?] = [:]
     /// The ACLs of the znodes that earlier steps have created.
     private(set) var createdACLs: [ZnodePath: [ACL]] = [:]
+    /// Whether a request contains an ACL that this node has copied.
     private(set) var hasCopiedACL: Bool = false
     private var ancestors: (count: Int, bytes: Int) = (0, 0)
 
-    init(_ tree: DataTree, for caller: Caller) {
+    init(_ tree: DataTree, for caller: Caller, leaderCopiesACLs: Bool) {
+        self.leaderCopiesACLs = leaderCopiesACLs
         self.tree = tree
         self.caller = caller
     }
 
     static func isNeeded(for step: TransactionStep) -> Bool {
-        step.isUpsert || step.createsParents || step.copiesACL || step.value != nil
+        step.isUpsert || step.createsParents || step.value != nil
     }
 
     /// - Returns: The creations that must come before the step.
@@ -49,9 +52,14 @@ struct StepResolver {
         return []
     }
 
+    /// What a request states for a new znode that is to get its parent's ACL.
+    mutating func inheritedACL(for path: ZnodePath) -> [ACL] {
+        leaderCopiesACLs ? ACL.inherited : copyACL(for: path)
+    }
+
     /// The ACL of the nearest ancestor that exists.
-    mutating func copyACL(for path: ZnodePath) -> [ACL] {
-        hasCopiedACL = true
+    private mutating func copyACL(for path: ZnodePath) -> [ACL] {
+        hasCopiedACL = !leaderCopiesACLs
         var next = path.parent
         while let ancestor = next, !exists(ancestor) { next = ancestor.parent }
         return next.map { createdACLs[$0] ?? tree.aclForChild(of: $0) } ?? ACL.open
@@ -103,6 +111,7 @@ struct StepResolver {
         guard let highest = missing.last else { return [] }
         let acl = copyACL(for: highest)
         for ancestor in missing { (written[ancestor], createdACLs[ancestor]) = ([], acl) }
-        return missing.reversed().map { .create(CreateOperation(path: $0, acl: acl)) }
+        let stated = leaderCopiesACLs ? ACL.inherited : acl
+        return missing.reversed().map { .create(CreateOperation(path: $0, acl: stated)) }
     }
 }

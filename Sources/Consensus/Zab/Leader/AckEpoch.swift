@@ -40,7 +40,8 @@ extension AckEpoch {
 /// The data of a LEADERINFO: the protocol version, and then a number that only an Aviary leader
 /// sends. ZooKeeper does not read this number.
 enum LeaderInfo {
-    private static let version: Int32 = 1
+    /// Up to 0.9, it is 1.
+    private static let version: Int32 = 2
 
     static var data: [UInt8] {
         var writer = JuteWriter(reserving: 8)
@@ -50,6 +51,11 @@ enum LeaderInfo {
     }
 
     static func isFromAviary(_ data: [UInt8]) -> Bool { data.count >= 8 }
+
+    /// Whether the leader knows `ACL.inherited`.
+    static func copiesACLs(_ data: [UInt8]) -> Bool {
+        isFromAviary(data) && data[...].loadBigEndian(Int32.self, at: 4) >= 2
+    }
 }
 
 extension EpochEnds {

@@ -11,6 +11,7 @@ extension Learner {
         }
         let epoch = packet.zxid.epoch
         isLedByAviary = LeaderInfo.isFromAviary(packet.data ?? [])
+        leaderCopiesACLs = LeaderInfo.copiesACLs(packet.data ?? [])
         if !isLedByAviary { state.hasZooKeeperLog = true }
         watch = isLedByAviary ? watch ?? LeaderWaitMonitor(state.timing, now: state.now) : nil
         // An observer's promise never counts. So an observer that has promised a higher epoch can

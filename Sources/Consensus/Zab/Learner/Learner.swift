@@ -41,6 +41,7 @@ struct Learner: Sendable {
     var phase: Phase = .connecting(retryAt: nil)
     var synchronizedBy: Status.Synchronization?
     var isLedByAviary = false
+    var leaderCopiesACLs: Bool = false
     /// Packets that arrived while this server was waiting for its disk or for the leader's state.
     /// They are handled later, in order.
     var waiting: [QuorumPacket] = []

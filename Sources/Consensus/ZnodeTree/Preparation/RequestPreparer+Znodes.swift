@@ -17,9 +17,12 @@ extension RequestPreparer {
         guard let slash = operation.path.lastSlash, !operation.path.bytes.contains(0) else {
             throw .badArguments
         }
-        let acl = try AccessPolicy.resolve(operation.acl, for: request.input.identities)
+        let stated =
+            operation.acl == ACL.inherited
+            ? nil : try AccessPolicy.resolve(operation.acl, for: request.input.identities)
         let parentPath = operation.path.bytes[..<slash]
         var parent = try znode(at: parentPath, tree)
+        let acl = stated ?? (parent.acl.isEmpty ? ACL.open : parent.acl)
         try require(.create, on: parent, request)
 
         var path = operation.path

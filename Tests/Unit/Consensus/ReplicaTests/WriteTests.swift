@@ -191,6 +191,23 @@ import ZnodeTree
         return Result { () throws(WriteOutcome.Refusal) in try compiler.compile(write).operation }
     }
 
+    @Test(arguments: [false, true])
+    func `only under an older leader must a node know the ACL that a create inherits`(isOlder: Bool)
+        throws
+    {
+        let compiler = RequestCompiler(
+            tree: tree(), leaderTakesGuards: true, leaderCopiesACLs: !isOlder,
+            for: Caller(identities: []))
+        let compiled = try compiler.compile(
+            .put("/a/b/c", data: [], .none, CreateOptions(parents: true)))
+        // With this flag, the write waits for a read.
+        #expect(compiled.copiesACL == isOlder)
+        let acl = isOlder ? ACL.open : ACL.inherited
+        let paths: [ZnodePath] = ["/a/b", "/a/b/c"]
+        #expect(compiled.operations.compactMap(\.path) == paths)
+        for case .create(let create) in compiled.operations { #expect(create.acl == acl) }
+    }
+
     @Test func `under a leader of the original a tag becomes a version`() throws {
         let tag = try #require(tree().stat(of: "/a")?.mzxid)
         let write = Write.put("/a", data: [3], .mzxid([tag]), nil)

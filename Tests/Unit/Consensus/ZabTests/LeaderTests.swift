@@ -16,7 +16,7 @@ import Testing
         #expect(leader.effects.contains(.listen))
         let follower = leader.introduce(1, accepted: 6)
         let info = QuorumPacket(
-            .leaderInfo, zxid: zxid(7, 0), data: [0, 1, 0, 0, 0, 0, 0, 1],
+            .leaderInfo, zxid: zxid(7, 0), data: [0, 1, 0, 0, 0, 0, 0, 2],
             identities: Leader.filler)
         #expect(leader.effects.has(.saveAcceptedEpoch(7), before: .send(info, follower)))
     }
