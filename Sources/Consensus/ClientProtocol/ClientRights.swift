@@ -10,8 +10,14 @@ package struct ClientRights: Equatable, Sendable {
     private let writable: [ZnodePath]
     /// Only an administrator changes quotas, as over HTTP.
     private let isAdministrator: Bool
+    /// What ACLs of the scheme `right` are compared with.
+    let identities: [Identity]
 
-    package init(readable: [ZnodePath], writable: [ZnodePath], isAdministrator: Bool) {
+    package init(
+        readable: [ZnodePath], writable: [ZnodePath], isAdministrator: Bool,
+        identities: [Identity] = []
+    ) {
+        self.identities = identities
         self.isAdministrator = isAdministrator
         self.readable = readable + writable
         self.writable = writable

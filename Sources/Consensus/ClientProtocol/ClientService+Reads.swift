@@ -41,7 +41,9 @@ extension ClientService {
                     $0.write(path: $1)
                 }
             case .whoAmI:
-                body.write(vector: identities) { $1.withoutHash.write(to: &$0) }
+                body.write(vector: identities.filter { !$0.isRight }) {
+                    $1.withoutHash.write(to: &$0)
+                }
             case .addWatch(let path, let modes):
                 watches.add(modes, on: path, for: connection)
                 body.write(int: ErrorCode.ok.rawValue)

@@ -125,7 +125,7 @@ package final class ClientService {
         }
         let identities =
             [Identity(scheme: "ip", id: address.host)]
-            + subjects.map { Identity(scheme: "x509", id: $0) }
+            + subjects.map { Identity(scheme: "x509", id: $0) } + (rights?.identities ?? [])
         lastNumber += 1
         let connection = ClientConnection(
             number: lastNumber, address: address, identities: identities, rights: rights, now: now)

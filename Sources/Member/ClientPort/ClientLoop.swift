@@ -129,7 +129,8 @@ final class ClientLoop: ReplicaThreadService {
             }
             return ClientRights(
                 readable: subtrees(with: .read), writable: subtrees(with: .write),
-                isAdministrator: subtrees(with: .admin).contains(.root))
+                isAdministrator: subtrees(with: .admin).contains(.root),
+                identities: grants.compactMap(\.identity))
         }
     }
 

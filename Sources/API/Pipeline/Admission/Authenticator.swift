@@ -135,6 +135,9 @@ package final class Authenticator: Sendable {
                 credentials.localDoubt = Authenticator.doubt(aboutLocalClient: head)
                 if credentials.localDoubt == nil { credentials.role = .admin }
             }
+            credentials.identities +=
+                credentials.role == .admin
+                ? [Right.all] : credentials.principal?.grants.compactMap(\.identity) ?? []
         }
         return credentials
     }

@@ -79,9 +79,9 @@ extension Call {
         } catch {
             let lacksUser =
                 acl.contains { $0.identity.scheme == "auth" }
-                && identities.allSatisfy { $0.scheme == "ip" }
+                && identities.allSatisfy { $0.scheme == "ip" || $0.isRight }
             let detail =
-                "The scheme auth needs a password (--user) or a certificate. A token is not enough."
+                "The scheme auth needs a password (--user) or a certificate. For tokens, use `aviary protect`."
             throw Problem(.badACL, lacksUser ? detail : nil)
         }
     }

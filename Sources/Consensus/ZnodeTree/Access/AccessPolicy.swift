@@ -1,6 +1,6 @@
 package import Jute
 
-/// ZooKeeper's schemes and rules for access control.
+/// ZooKeeper's schemes and rules for access control, and the scheme `right`.
 ///
 /// - Source: docs/internals/zookeeper/semantics.md, "Access control".
 package enum AccessPolicy {
@@ -29,11 +29,14 @@ package enum AccessPolicy {
         /// A set, because both the client and the ACL can have a thousand identities.
         private let users: Set<Identity>
         private let isSASLSuper: Bool
+        private let hasAllRights: Bool
 
         init(_ identities: [Identity]) {
             isSuper = identities.contains { $0.scheme == "super" }
             addresses = identities.filter { $0.scheme == "ip" }.compactMap { IPAddress($0.id) }
             users = Set(identities.lazy.filter { isAuthentication(scheme: $0.scheme) })
+                .union(identities.compactMap(Right.init).flatMap(\.included).map(\.identity))
+            hasAllRights = identities.contains(Right.all)
             isSASLSuper = users.contains(Identity(scheme: "sasl", id: "super"))
         }
 
@@ -45,6 +48,7 @@ package enum AccessPolicy {
                 guard entry.identity.scheme == "ip" else {
                     return users.contains(entry.identity)
                         || isSASLSuper && entry.identity.scheme == "sasl"
+                        || hasAllRights && entry.identity.isRight
                 }
                 guard let range = IPRange(entry.identity.id) else { return false }
                 return addresses.contains { range.contains($0) }
@@ -110,6 +114,7 @@ package enum AccessPolicy {
         case "ip": IPRange(identity.id) != nil
         case "x509": isDistinguishedName(identity.id)
         case "sasl": isKerberosName(identity.id)
+        case Right.scheme: Right(identity) != nil
         default: false
         }
     }

@@ -21,7 +21,7 @@ package struct Credentials: Sendable {
     }
 
     /// The identities that are compared with ACLs: `ip` for the address, `digest` for each
-    /// password, `x509` for the certificate, and `super` for an administrator with credentials.
+    /// password, `x509` for the certificate, its rights, and `super` for an administrator with credentials.
     package var identities: [Identity]
     /// The owner of the client's token, or else of its certificate; nil for an anonymous client.
     package var principal: Principal?
@@ -58,7 +58,9 @@ package struct Credentials: Sendable {
 
     /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
     /// 403. Status 401 asks the client for credentials.
-    package var areGiven: Bool { principal != nil || identities.contains { $0.scheme != "ip" } }
+    package var areGiven: Bool {
+        principal != nil || identities.contains { $0.scheme != "ip" && !$0.isRight }
+    }
 
     package var areOfMember: Bool { isMember || hasMemberCertificate }
 
@@ -74,9 +76,9 @@ package struct Credentials: Sendable {
 
     package var hasPassword: Bool { identities.contains { $0.scheme == "digest" } }
 
-    /// The identities without their secret parts: of a `digest` identity, only the user is left.
+    /// The identities without rights and secret parts: of a `digest` identity, only the user is left.
     package var publicIdentities: [Identity] {
-        identities.map { identity in
+        identities.filter { !$0.isRight }.map { identity in
             guard identity.scheme == "digest" else { return identity }
             let user = identity.id.utf8.prefix { $0 != UInt8(ascii: ":") }
             return Identity(scheme: "digest", id: String(decoding: user, as: UTF8.self))

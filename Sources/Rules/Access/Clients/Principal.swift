@@ -59,6 +59,13 @@ package final class Principal: Equatable, Sendable {
             self.role = role
             self.subtree = subtree
         }
+
+        /// What ACLs of the scheme `right` are compared with.
+        package var identity: Identity? {
+            if role == .admin { return Right.all }
+            guard let subtree, let role = Right.Role(rawValue: role.rawValue) else { return nil }
+            return Right(role, subtree)?.identity
+        }
     }
 
     package init(
