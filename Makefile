@@ -145,6 +145,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/release/Simulate --seeds $(or $(SEEDS),750)
 	.build/release/Simulate --history --seeds 10000
 	.build/debug/Fuzz --seconds 60
+	.build/debug/Fuzz --leaks 300
 	$(FRESH_SEED)
 	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests|Outside(Number|Time)Tests'
 	$(INTEGRATION) $(WORKERS) $(CORES) -m 'not timing and not applications' \
@@ -212,6 +213,12 @@ fuzz: ## Search for inputs that crash a node, for ten minutes or `SECONDS=…`.
 	@scripts/install-dependencies run
 	$(BUILD_RELEASE) --product Fuzz
 	exec .build/release/Fuzz --seconds $(or $(SECONDS),600)
+
+.PHONY: leaks
+leaks: ## Search for leaks of secrets in random operations: 10,000 seeds, or `SEEDS=…`.
+	@scripts/install-dependencies run
+	$(BUILD_RELEASE) --product Fuzz
+	.build/release/Fuzz --leaks $(or $(SEEDS),10000)
 
 .PHONY: schemathesis
 schemathesis: release ## Compare a live ensemble with the OpenAPI document: 30 minutes, or `MINUTES=…`.

@@ -413,14 +413,20 @@ paths:
         its `Content-Type`. You get the whole document if the node no longer has your state, if you may
         not read that state, if a member has become `null`, or if a patch would save little.
 
-        If an ACL hides any part, the response is 403. With `at`, this applies to the ACLs of that
-        moment and to the present ones. A document has at most 20,000 znodes, 30 levels and 16 MiB.
+        If an ACL hides any part, the response is 403, and lists such parts in `paths`. With `at`, this
+        applies to every ACL since that moment. A document has at most 20,000 znodes, 30 levels and 16 MiB.
       parameters:
         - name: values
           in: query
           description: >-
             With `text`, all values are strings. Each view has its own `ETag`, and a write accepts both.
           schema: {enum: [text, exact], default: exact}
+        - name: protected
+          in: query
+          description: >-
+            Leaves out each protected znode whose folder is open, with all below it, for every client
+            alike. The `ETag` covers only the rest, and a write accepts it.
+          schema: {enum: [omit]}
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
@@ -465,14 +471,16 @@ paths:
         Only what differs is written. Missing parents are created, and new znodes get their parent's
         ACL. If a znode would be deleted, the request needs `If-Match`, or gets 428.
 
-        Ephemerals and their ancestors stay, and changing an ephemeral is 409. The client must be
-        allowed to read the subtree. A ZooKeeper leader cannot guard a subtree, which gives 501.
+        Ephemerals and their ancestors stay, and changing an ephemeral is 409. Protected parts that the
+        document lacks stay too. The client must be allowed to read all else. Renaming or repeating a
+        protected value is 409 `open-acl`, unless you state `acl`. A ZooKeeper leader cannot guard a subtree, which gives 501.
       parameters:
         - name: dryRun
           in: query
           description: >-
             Changes nothing. The response has the old and new values, and the document's present
-            `ETag`. If you cannot read the whole document, the `ETag` is the response's `plan`.
+            `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
+            response's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: acl
           in: query
@@ -544,7 +552,8 @@ paths:
           in: query
           description: >-
             Changes nothing. The response has the old and new values, and the document's present
-            `ETag`. If you cannot read the whole document, the `ETag` is the response's `plan`.
+            `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
+            response's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: acl
           in: query
@@ -1373,7 +1382,7 @@ paths:
                 acl:
                   description: >-
                     What happens to open znodes if the new folder is protected. Without it, the
-                    response is then 409 `open-acl`.
+                    response is then 409 `open-acl`. Only `keep` lets a value enter a public subtree.
                   enum: [keep, inherit]
       responses:
         '200':
@@ -4514,7 +4523,11 @@ components:
           type: array
           items: {$ref: '#/components/schemas/EditResult'}
         kept:
-          description: In a dry run, the ephemerals that stay although the document lacks them.
+          description: In a dry run, the ephemerals and protected parts that stay although the document lacks them.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        keptProtected:
+          description: The protected parts among them. Missing if there are none.
           type: array
           items: {$ref: '#/components/schemas/Path'}
         skipped:
@@ -4914,6 +4927,7 @@ components:
                   stat: {$ref: '#/components/schemas/Stat'}
                   text: {type: string}
                   base64: {type: string, contentEncoding: base64}
+                  protected: {type: boolean, description: Present if an ACL hides the value from some clients.}
                   code:
                     description: Replaces a value that the client may not read.
                     type: string
@@ -4931,7 +4945,7 @@ components:
         required: [scheme, id, perms]
         additionalProperties: false
         properties:
-          scheme: {enum: [world, auth, digest, ip, x509, sasl]}
+          scheme: {enum: [world, right, auth, digest, ip, x509, sasl]}
           id: {type: string}
           perms:
             type: array

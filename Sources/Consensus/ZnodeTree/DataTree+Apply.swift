@@ -64,6 +64,7 @@ extension DataTree {
             outcome.code = setData(
                 path, data: data, version: version, position: position, result: &result)
         case .setACL(let path, let acl, let version):
+            lastProtection = result.zxid
             outcome.code = setACL(
                 path, acl: acl, version: version, position: position, result: &result)
         case .createSession(let timeoutMs):
@@ -115,6 +116,9 @@ extension DataTree {
         let cversion = isUncounted ? store[parent].stat.cversion &+ 1 : create.parentCVersion
         raiseCVersion(of: parent, to: cversion, by: result.zxid)
         let acl = acls.retain(create.acl)
+        if acl != ACLTable.open, !create.path.isAtOrBelow(SystemPath.aviary) {
+            lastProtection = result.zxid
+        }
         let created = StoredStat(
             createdBy: result.zxid, at: result.header.time,
             owner: create.mode.ephemeralOwner(session: result.header.session))

@@ -43,6 +43,11 @@ extension DataTree {
         }
     }
 
+    @export(interface)
+    package mutating func replaceACL(of path: ZnodePath, with acl: [ACL]) {
+        if let number = find(path)?.number { setACLNumber(of: number, to: acls.retain(acl)) }
+    }
+
     /// Creates the missing ancestors of a path, so that `upsert` can create the znode. If an
     /// ancestor is an ephemeral, it becomes persistent, because an ephemeral cannot have children.
     @export(interface)

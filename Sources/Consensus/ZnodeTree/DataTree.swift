@@ -27,6 +27,8 @@ package struct DataTree: Sendable {
     /// The zxid of the last transaction in the tree. If a snapshot was loaded and no transaction
     /// was applied yet, it is the zxid of the snapshot.
     package var lastApplied = Zxid.zero
+    /// No later transaction has given a client's znode another ACL than the open one.
+    package internal(set) var lastProtection: Zxid = .zero
     /// The sum of the digests of all znodes, as in version 2 of ZooKeeper's digest.
     package internal(set) var digest: UInt64 = 0
 

@@ -264,6 +264,13 @@ package struct TreeDifference: Sendable {
         return currentTree.aclForChild(of: current.map { currentTree.path(of: $0) } ?? path)
     }
 
+    /// Whether a folder has the open ACL before and after the operations, as far as it exists.
+    package func staysOpen(_ folder: ZnodePath) -> Bool {
+        guard currentTree.aclForChild(of: folder).isOpen else { return false }
+        let entry = Entry(current: currentTree.find(folder), target: targetTree.find(folder))
+        return !folder.isAtOrBelow(path) || targetACL(of: entry).isOpen
+    }
+
     /// Empty if the target states none.
     private func statedACL(of target: ZnodeID) -> [ACL] {
         let acl = targetTree.acl(of: target)

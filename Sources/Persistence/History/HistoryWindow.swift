@@ -10,8 +10,7 @@ struct HistoryWindow {
     /// The approximate size of each transaction.
     private(set) var sizes: Deque<TransactionSize> = []
     private(set) var size: TransactionSize = TransactionSize()
-    /// The last change of each znode's ACL.
-    private var acls: [Incarnation: (zxid: Zxid, acl: [ACL])] = [:]
+    private(set) var acls: GivenACLs = GivenACLs()
 
     init(after base: Zxid) { self.base = base }
 
@@ -21,8 +20,10 @@ struct HistoryWindow {
         transactions.append(transaction)
         sizes.append(added)
         size += added
-        if transaction.operation == .setACL, let change = transaction.changes.first {
-            acls[Incarnation(change.path, change.znode)] = (transaction.zxid, change.znode.acl)
+        // A loop over the elements would copy each change.
+        for index in transaction.changes.indices
+        where transaction.changes[index].kind != .dataChanged {
+            acls.add(transaction.changes[index], at: transaction.zxid)
         }
         return added
     }
@@ -31,14 +32,8 @@ struct HistoryWindow {
         let oldest = transactions.removeFirst()
         size -= sizes.removeFirst()
         base = oldest.zxid
-        guard oldest.operation == .setACL, let change = oldest.changes.first,
-            case let znode = Incarnation(change.path, change.znode), acls[znode]?.zxid == base
-        else { return }
-        acls[znode] = nil
+        acls.remove(oldest)
     }
-
-    /// The ACL that a znode has last got, if that change is here.
-    func acl(of znode: Incarnation) -> [ACL]? { acls.isEmpty ? nil : acls[znode]?.acl }
 
     /// The size of the transactions after a zxid. It takes as long as they are many.
     func size(after zxid: Zxid) -> TransactionSize {

@@ -48,7 +48,8 @@ package final class ProblemCode: Equatable, Sendable {
         "bad-acl", 400, "Bad access control list",
         """
         The list is empty or has more than 1,000 entries, or an entry has an unknown \
-        scheme or a bad id. An id cannot have emoji or other characters above U+FFFF.
+        scheme or a bad id. An id cannot have emoji or other characters above U+FFFF. \
+        The scheme right has ids such as read:/app, and needs 0.10 on all members.
         """)
     package static let unauthenticated = ProblemCode(
         "unauthenticated", 401, "Credentials needed",
@@ -348,10 +349,10 @@ package final class ProblemCode: Equatable, Sendable {
         those paths out with except, import at that very path, or decide for it with If-Match.
         """)
     package static let openACL: ProblemCode = ProblemCode(
-        "open-acl", 409, "Import would open a znode",
+        "open-acl", 409, "Write would open a secret",
         """
-        The import would open a protected znode to all clients, or create an open one in a protected \
-        folder. Add acl=inherit to keep the protection, or acl=keep to use the file's ACL.
+        The write would show a protected value to more clients, or put an open znode into a protected \
+        folder. The detail names the way to do that on purpose.
         """)
     package static let mixedQueue: ProblemCode = ProblemCode(
         "mixed-queue", 409, "Entries of another kind",

@@ -35,7 +35,7 @@ extension Resource {
             "/v1/documents/{path}", metric: "documents",
             .get(
                 .readDocument,
-                parameters: ["values", "consistency", "maxStale", "wait", "at"],
+                parameters: ["values", "protected", "consistency", "maxStale", "wait", "at"],
                 traits: [.waits, .publishable]),
             .put(
                 .replaceDocument, parameters: ["dryRun", "values", "acl"],

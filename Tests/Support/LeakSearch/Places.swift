@@ -7,7 +7,9 @@ struct Places {
     let top: String
     let publicTop: String
 
-    init(seed: UInt64) { (top, publicTop) = ("/private/\(seed)", "\(Self.published)/\(seed)") }
+    init(seed: UInt64) {
+        (top, publicTop) = ("/private/\(seed)/app", "\(Self.published)/\(seed)/app")
+    }
 
     var hotKey: String { top + "/a/k" }
     var keys: [String] {

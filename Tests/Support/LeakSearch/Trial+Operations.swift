@@ -53,7 +53,8 @@ extension Trial {
             guard !exports.isEmpty, case let (path, lines) = random.pick(exports) else {
                 return false
             }
-            let options = random.pick(["", "&prune", "&acl=inherit", "&acl=keep", "&atomic=false"])
+            let inSteps = client == .administrator ? "&atomic=false" : ""
+            let options = random.pick(["", "&prune", "&acl=inherit", "&acl=keep", inSteps])
             let target = "/v1/tree\(path)?onConflict=replace&parents\(options)"
             return try await write(Request(.put, target, lines, ifMatch: "*"), "import", as: client)
                 .isSuccess

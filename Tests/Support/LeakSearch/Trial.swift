@@ -28,6 +28,9 @@ struct Trial {
     private var steps: [String] = []
 
     init(seed: UInt64, on lone: LoneGateway) async {
+        // No question is about a transaction of another seed.
+        _ = await lone.send(
+            Request(.put, "/v1/znodes\(Places(seed: seed).top)?parents=true"), as: .administrator)
         await lone.waitForHistory()
         (self.seed, self.lone, places) = (seed, lone, Places(seed: seed))
         (random, hasACLs, start) = (

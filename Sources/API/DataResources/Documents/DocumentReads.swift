@@ -10,6 +10,11 @@ package import Pipeline
 import Replica
 import Routes
 
+/// The parameter `protected`.
+private enum ProtectedParts: String, CaseIterable {
+    case omit
+}
+
 /// `GET /v1/documents/{path}`.
 package struct DocumentReads: Sendable {
     let node: any NodeInterface
@@ -21,7 +26,8 @@ package struct DocumentReads: Sendable {
         let path = call.path
         try SystemPath.requireOrdinary(path)
         let key = RenderingCache.Key(
-            path: path, values: try call.query.choice("values", Document.Values.self) ?? .exact)
+            path: path, values: try call.query.choice("values", Document.Values.self) ?? .exact,
+            omitsParts: try call.query.choice("protected", ProtectedParts.self) == .omit)
         let condition = try ReadCondition(headers: call.headers)
         if let point = try call.query.zxidOrTime("at", now: node.wallClock) {
             return try readPast(key, at: point, condition: condition, for: call)
@@ -30,7 +36,9 @@ package struct DocumentReads: Sendable {
         let base = call.credentials.isAnonymous ? nil : Self.patchBase(condition, call.headers)
         let isShort: @Sendable () -> Bool = {
             guard let found = cache.cached(key), let known = found.rendering else {
-                return node.served.read { SubtreeSurvey(path, in: $0, .short).isWithinLimits }
+                return node.served.read {
+                    SubtreeSurvey(path, in: $0, .short, omitsParts: key.omitsParts).isWithinLimits
+                }
             }
             guard known.accessWork <= InlineWork.bytes else { return false }
             if let patch = cache.patch(from: base, to: found) {
@@ -67,18 +75,17 @@ package struct DocumentReads: Sendable {
         try past.readPast(key.path, at: point, call) { reader, moment throws(HistoryGone) in
             let maxBytes = 2 * Document.maxBytes
             return (
-                try past.tree(key.path, at: moment, maxBytes: maxBytes, call: call, reader: reader),
+                try past.tree(
+                    key.path, at: moment, for: .document, maxBytes: maxBytes, call: call,
+                    reader: reader),
                 moment
             )
         } answer: { earlier, moment throws(Problem) in
-            // As for one znode, the present ACLs must allow the read too.
-            try SubtreeSurvey(key.path, in: moment.present, .document).requireDocument(
-                for: call.credentials)
             let tree = try earlier.get(else: Problem(.documentTooLarge, path: key.path))
             defer { withExtendedLifetime(earlier.share) {} }
             return .now(
                 try answer(
-                    RenderedDocument(key.path, in: tree, key.values), zxid: moment.zxid, patch: nil,
+                    key.render(tree), zxid: moment.zxid, patch: nil,
                     condition: condition,
                     for: call))
         }

@@ -12,6 +12,7 @@ import Text
 package struct DocumentWrites: Sendable {
     let editor: EditRunner
     let cache: RenderingCache
+    let openDocuments: OpenDocuments = OpenDocuments()
 
     package func writeDocument(_ call: Call) throws(Problem) -> Reply {
         try SystemPath.requireOrdinary(call.path)
@@ -35,7 +36,7 @@ package struct DocumentWrites: Sendable {
             acl: try Self.acl(call), ifMatch: condition.ifMatch,
             mustBeMissing: condition.ifNoneMatch != nil,
             isDryRun: isDryRun, mayDelete: mayDelete, statesExact: values != nil,
-            render: cache.rendering)
+            render: cache.rendering, openDocuments: openDocuments)
         return editor.answer(call, for: .apply, isDryRun: isDryRun, change.plan)
     }
 

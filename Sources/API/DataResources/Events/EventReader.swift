@@ -48,8 +48,8 @@ struct EventReader: Sendable {
     var partsTransactions = false
     /// Whether the read runs on a thread that other clients need. If so, it gives up early.
     var isQuick = false
-    /// For events from the disk: the present or last ACLs of their znodes.
-    var lastACLs: [Incarnation: [ACL]] = [:]
+    /// For events from the disk: the later ACLs of their paths.
+    var laterACLs: GivenACLs = GivenACLs()
 
     /// This reader, with `isQuick` set.
     var quick: EventReader {
@@ -101,7 +101,7 @@ struct EventReader: Sendable {
         guard case .onDisk = outcome else { return complete(outcome) }
         source.node.history.readOlderTransactions(after: cursor.after, hasLeft: hasLeft) {
             excerpt in
-            withLastACLs(for: excerpt, after: cursor.after, hasLeft: hasLeft) { result in
+            withLaterACLs(for: excerpt, after: cursor.after, hasLeft: hasLeft) { result in
                 switch result {
                 case .success(let reader):
                     complete(reader.outcome(excerpt, cursor: cursor, progress: progress))
@@ -112,8 +112,9 @@ struct EventReader: Sendable {
         }
     }
 
-    /// Searches the later history for the znodes of an excerpt that have been deleted since.
-    private func withLastACLs(
+    /// Searches the later history for the znodes of an excerpt that have been deleted since, or have got
+    /// another ACL.
+    private func withLaterACLs(
         for excerpt: ChangeHistory.Excerpt, after zxid: Zxid,
         hasLeft: @escaping @Sendable () -> Bool,
         complete: @escaping @Sendable (Result<EventReader, HistoryGone>) -> Void
@@ -121,27 +122,23 @@ struct EventReader: Sendable {
         guard case .transactions(let transactions, _) = excerpt else {
             return complete(.success(self))
         }
-        var known = self
-        var deleted: Set<Incarnation> = []
+        var paths: Set<ZnodePath> = []
         let tree = source.node.served.view()
         for change in transactions.lazy.flatMap(\.changes)
-        where filter.mayMatch(changeOf: change.path) {
-            let znode = Incarnation(change.path, change.znode)
-            if change.kind == .deleted {
-                known.lastACLs[znode] = change.znode.acl
-                deleted.remove(znode)
-            } else if znode.exists(in: tree) {
-                known.lastACLs[znode] = tree.acl(of: change.path)
-            } else {
-                deleted.insert(znode)
+        where filter.mayMatch(changeOf: change.path) && !SystemPath.isPrivate(change.path) {
+            if !tree.hasKeptACL(of: change.znode, at: change.path) { paths.insert(change.path) }
+            if let parent = change.parent, let folder = change.path.parent,
+                !tree.hasKeptACL(of: parent, at: folder), filter.matches(.children, at: folder)
+            {
+                paths.insert(folder)
             }
         }
-        if deleted.isEmpty { return complete(.success(known)) }
+        if paths.isEmpty { return complete(.success(self)) }
         source.node.history.readInBackground(
             hasLeft: hasLeft,
-            { [known, deleted] history throws(HistoryGone) -> EventReader in
-                var reader = known
-                reader.lastACLs.merge(try history.lastACLs(of: deleted, after: zxid)) { $1 }
+            { [paths] history throws(HistoryGone) -> EventReader in
+                var reader = self
+                reader.laterACLs = try history.givenACLs(of: paths, after: zxid, present: tree)
                 return reader
             }, complete: complete)
     }
@@ -184,16 +181,15 @@ struct EventReader: Sendable {
                 guard !isTooSlow, filter.matches(event.kind, at: event.path) else {
                     return !isTooSlow
                 }
-                let present = source.node.served.read { $0.acl(of: event.path) }
-                examinedBytes +=
-                    InlineWork.cost(toCheck: event.znode.acl)
-                    + InlineWork.cost(toCheck: present ?? [])
+                let later =
+                    laterACLs.of(event.path, from: event.zxid)
+                    + source.node.history.recentACLs(of: event.path, from: event.zxid)
+                let acls = source.node.served.read {
+                    PastACLs(of: event.path, then: event.znode.acl, later: later, present: $0)
+                }
+                examinedBytes += acls.all.reduce(0) { $0 + InlineWork.cost(toCheck: $1) }
                 if isTooSlow { return false }
-                let znode = Incarnation(event.path, event.znode)
-                let last = source.node.history.recentACL(of: znode) ?? lastACLs[znode]
-                if access.allowsPast(
-                    of: event.path, then: event.znode.acl, now: present, last: last)
-                {
+                if access.allowsPast(of: event.path, by: acls) {
                     var event = event
                     if let published, credentials.role(at: event.path) < .read {
                         guard source.node.served.read({ published.isPublic(event, in: $0) }) else {
@@ -201,11 +197,8 @@ struct EventReader: Sendable {
                         }
                         event.previous = nil
                     }
-                    if filter.includesValue || filter.includesPrevious {
-                        event.isProtected =
-                            event.znode.acl.protects || present?.protects == true
-                            || last?.protects == true
-                    }
+                    event.isProtected =
+                        acls.protect && (filter.includesValue || filter.includesPrevious)
                     if forgotten.covers(event.path, at: event.zxid) {
                         event.forgetValues(present: source.node.served.view())
                     }

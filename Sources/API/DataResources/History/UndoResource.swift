@@ -34,12 +34,18 @@ package struct UndoResource: Sendable {
                     after: zxid.previous, through: moment.now
                 ) { counters.add($0, for: call.identities) }
                 try past.findQueues(among: &counters, reader: reader, through: moment.now)
-                return (found, try reader.notes(around: changes, at: moment), counters)
-            } answer: { found, notes, counters throws(Problem) in
+                let changed = changes.filter {
+                    !moment.present.hasKeptACL(of: $0.znode, at: $0.path)
+                }
+                let acls = try reader.givenACLs(
+                    of: Set(changed.map(\.path)), after: zxid, present: moment.present)
+                return (found, try reader.notes(around: changes, at: moment), counters, acls)
+            } answer: { found, notes, counters, acls throws(Problem) in
                 guard let (transaction, isWhole) = found else { throw UndoPlanner.nothingToUndo }
                 var reversal = try UndoPlanner(transaction, for: call.credentials)
                 reversal.earlierNotes = notes
                 reversal.counters = counters
+                reversal.laterACLs = acls
                 call.setAuditSubject(subtree: reversal.top, isDryRun: isDryRun)
                 guard isWhole else {
                     throw reversal.suggestingRollback(

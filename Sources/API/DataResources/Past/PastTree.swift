@@ -13,7 +13,10 @@ import ZnodeTree
 /// The tree with an earlier state of a subtree, or the reason why it was not made.
 struct PastTree: Sendable {
     enum Purpose: Equatable {
-        case reading
+        /// A znode that a later ACL has protected counts as protected.
+        case document
+        /// It has the exact earlier ACLs.
+        case export
         /// With `restoresACL`, a deleted znode returns with its earlier ACL, even if a later one has
         /// protected it.
         case rollback(restoresACL: Bool)
@@ -21,7 +24,7 @@ struct PastTree: Sendable {
         /// A rollback is compared with the present tree, and tried on another copy of that tree.
         fileprivate func bytes(for size: EarlierTree.Size) -> Int {
             switch self {
-            case .reading: size.ownBytes
+            case .document, .export: size.ownBytes
             case .rollback: 2 * size.ownBytes + 64 * size.changedCount
             }
         }
@@ -29,17 +32,16 @@ struct PastTree: Sendable {
 
     /// Counts the tree's memory. The user of the tree must keep this object as long as the tree.
     let share: TreeBudget.Share
+    /// A znode that a later ACL hides from the client has that ACL, so a check of this tree is enough.
     fileprivate let tree: DataTree?
-    /// The top, if the last ACL of a deleted znode hides a part of the earlier state from the client.
-    fileprivate let hidden: ZnodePath?
+    /// For a rollback: the paths that other ACLs than their earlier ones guard.
+    let acls: [ZnodePath: PastACLs]
     /// The numbers that deleted folders have used. Empty unless the tree is for a rollback.
     let counters: SequenceCounters
 
-    /// - Throws: The budget's refusal, `tooLarge` if the znodes exceed the request's own limit, and
-    ///   `forbidden` for a hidden part.
+    /// - Throws: The budget's refusal, and `tooLarge` if the znodes exceed the request's own limit.
     func get(else tooLarge: Problem) throws(Problem) -> DataTree {
         guard let tree else { throw share.refusal ?? tooLarge }
-        if let hidden { throw .hiddenPart(of: hidden) }
         return tree
     }
 }
@@ -47,40 +49,45 @@ struct PastTree: Sendable {
 extension PastReads {
     /// Makes an earlier state of a subtree. `maxBytes` limits the size of the znodes that have changed.
     func tree(
-        _ path: ZnodePath, at moment: PastMoment, for purpose: PastTree.Purpose = .reading,
+        _ path: ZnodePath, at moment: PastMoment, for purpose: PastTree.Purpose,
         maxBytes: Int, call: Call, reader: HistoryReader
     ) throws(HistoryGone) -> PastTree {
         let share = budget.share(
             isAdministrator: call.credentials.role == .admin, servedBytes: moment.present.liveBytes)
         // An administrator's exports and rollbacks are not bound by ACLs.
         let isBound = call.credentials.role < .admin || !call.match.traits.contains(.administrative)
-        var access = ReadAccess(call.credentials)
-        var isHidden = false
+        let isRollback = if case .rollback = purpose { true } else { false }
         var counters = SequenceCounters()
-        var protections: [ZnodePath: [ACL]] = [:]
+        var later = GivenACLs()
+        var inProtectedFolders: Set<ZnodePath> = []
         var tree = try reader.tree(
             path, at: moment.zxid, now: moment.present, through: moment.now, maxBytes: maxBytes
         ) {
             share.grow(to: purpose.bytes(for: $0))
-        } onDeletion: { deletion in
-            if isBound, deletion.znode.stat.czxid <= moment.zxid,
-                !SystemPath.isHidden(deletion.path, from: path), !access.allows(deletion.znode.acl)
-            {
-                isHidden = true
+        } onChange: { change, zxid in
+            later.add(change, at: zxid)
+            guard change.kind == .deleted else { return }
+            if moment.present.aclForChild(of: change.path).namesRight {
+                inProtectedFolders.insert(change.path)
             }
-            if purpose == .rollback(restoresACL: false), deletion.znode.stat.czxid <= moment.zxid,
-                deletion.znode.stat.aversion > 0, deletion.znode.acl.protects
-            {
-                protections[deletion.path] = deletion.znode.acl
-            }
-            if purpose != .reading { counters.add(deletion, for: isBound ? call.identities : nil) }
+            if isRollback { counters.add(change, for: isBound ? call.identities : nil) }
         }
-        for (path, acl) in protections {
-            guard let data = tree?.data(of: path) else { continue }
-            tree?.upsert(path, .persistent, data: data, acl: acl)
+        var access = ReadAccess(call.credentials)
+        var guarded: [ZnodePath: PastACLs] = [:]
+        for path in inProtectedFolders.union(later.paths) {
+            guard let then = tree?.acl(of: path) else { continue }
+            let acls = PastACLs(
+                of: path, then: then, later: later.of(path, from: .zero), present: moment.present)
+            if isRollback { guarded[path] = acls }
+            let returns =
+                purpose == .rollback(restoresACL: false) && tree?.stat(of: path)?.czxid == .zero
+            let refusing = isBound ? acls.all.first { !access.allows($0) } : nil
+            if let acl = refusing ?? (purpose == .document || returns ? acls.newest : nil) {
+                tree?.replaceACL(of: path, with: acl)
+            }
         }
         try findQueues(among: &counters, reader: reader, through: moment.now)
-        return PastTree(share: share, tree: tree, hidden: isHidden ? path : nil, counters: counters)
+        return PastTree(share: share, tree: tree, acls: guarded, counters: counters)
     }
 
     /// If a counter cannot be raised, the history must tell whether its folder is a queue.

@@ -1,4 +1,5 @@
 package import APITypes
+import Access
 import Edits
 import HTTPServer
 import JSON
@@ -25,6 +26,9 @@ package struct CopiesResource: Sendable {
             isMove: try body.flag("move"), openACLs: rule)
         call.setAuditSubject(
             subtree: copy.destination, movedFrom: copy.isMove ? copy.source : nil, isDryRun: false)
-        return editor.answer(call, for: copy.isMove ? .move : .copy, isDryRun: false, copy.plan)
+        return editor.answer(call, for: copy.isMove ? .move : .copy, isDryRun: false) {
+            basis throws(Problem) in
+            try copy.plan(basis, published: call.context.access.publicSubtrees)
+        }
     }
 }

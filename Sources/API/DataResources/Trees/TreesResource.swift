@@ -46,11 +46,11 @@ package struct TreesResource: Sendable {
             return try past.readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
                 (
                     try past.tree(
-                        path, at: moment, maxBytes: call.pastBytes, call: call, reader: reader),
+                        path, at: moment, for: .export, maxBytes: call.pastBytes, call: call,
+                        reader: reader),
                     try SubtreeRootEntry(path, at: moment, reader), moment
                 )
             } answer: { earlier, top, moment throws(Problem) in
-                try OwnerAccess.requireSubtreeReadable(path, in: moment.present, call.credentials)
                 let tree = try earlier.get(else: OwnerAccess.tooLarge)
                 return .now(
                     try self.export(
@@ -174,7 +174,7 @@ package struct TreesResource: Sendable {
                 path: path, target: target, top: top, rules: rules,
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
                 createsParents: createsParents, approved: approved)
-            change.mayOpen = acls != nil
+            change.openACLs = acls
             change.now = node.wallClock
             change.isUnattended = !call.headers.contains("If-Match")
             return try await change.answer(call, runner)
@@ -240,7 +240,8 @@ package struct TreesResource: Sendable {
             )
         } answer: { earlier, top, moment throws(Problem) in
             let tree = try earlier.get(else: OwnerAccess.tooLarge)
-            try OwnerAccess.requireSubtreeReadable(path, in: tree, call.credentials)
+            try OwnerAccess.requireSubtreeReadable(
+                path, in: tree, except: request.except, call.credentials)
             var change = TreeChange(
                 path: path, target: tree, top: top, moment: moment.zxid,
                 forgotten: ForgottenValues.version(in: moment.present),
@@ -248,6 +249,7 @@ package struct TreesResource: Sendable {
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
             change.counters = earlier.counters
+            change.pastACLs = earlier.acls
             return .task { [change] () throws(Problem) in
                 defer { withExtendedLifetime((slot, earlier.share)) {} }
                 return try await change.answer(call, runner)

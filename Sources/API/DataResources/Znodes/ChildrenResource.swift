@@ -259,13 +259,13 @@ struct ChildrenRequest: Sendable {
     private func listedChild(
         _ child: ZnodeID, of parent: ZnodePath, in tree: DataTree, mayRead: ([ACL]) -> Bool
     ) -> ListedChild {
-        let name = tree.name(of: child)
+        let (name, acl) = (tree.name(of: child), tree.acl(of: child))
         let isReadable =
-            includesData && mayRead(tree.acl(of: child))
+            includesData && mayRead(acl)
             && !SystemPath.isPrivate(parent.appending(name))
         return ListedChild(
             name: name, state: ZnodeState(child, in: tree),
-            data: isReadable ? tree.data(of: child) ?? [] : nil)
+            data: isReadable ? tree.data(of: child) ?? [] : nil, isProtected: acl.protects)
     }
 
     private func write(_ child: ListedChild, to json: inout JSONWriter) {
@@ -273,6 +273,7 @@ struct ChildrenRequest: Sendable {
         if includesStat {
             json.member("stat", child.state)
         }
+        if child.isProtected { json.member("protected", true) }
         if includesData {
             if let data = child.data {
                 json.data(data)
@@ -289,4 +290,5 @@ struct ListedChild: Sendable {
     var state: ZnodeState
     /// Nil if the client is not allowed to read the data.
     var data: [UInt8]?
+    var isProtected: Bool
 }

@@ -15,7 +15,7 @@ extension PastReads {
         try readPast(path, scope: .node, at: point, call) { reader, moment throws(HistoryGone) in
             // Values can be large. So copy the znode's value only here, and not while the request
             // is still in the queue.
-            try PastAndPresent(path: path, reader: reader, moment: moment)
+            try GuardedZnode(path: path, reader: reader, moment: moment)
         } answer: { found throws(Problem) in
             let znode = try self.requireReadable(found, path: path, for: call)
             return .now(
@@ -25,15 +25,12 @@ extension PastReads {
         }
     }
 
-    /// Checks that the client is allowed to read the znode. The znode's ACL at the earlier moment
-    /// must allow this. So must the present ACL at its path, and the last ACL of a deleted znode.
+    /// Checks that the client is allowed to read the znode; see `PastACLs`.
     private func requireReadable(
-        _ found: PastAndPresent, path: ZnodePath, for call: Call
+        _ found: GuardedZnode, path: ZnodePath, for call: Call
     ) throws(Problem) -> PastZnode {
-        let acls = [found.present?.attributes.acl, found.past?.attributes.acl, found.lastACL]
-        for acl in acls.compactMap(\.self) {
-            try call.credentials.check(.read, on: path, acl)
-        }
+        // A private znode is refused also if its ACL is open.
+        for acl in [ACL.open] + found.acls.all { try call.credentials.check(.read, on: path, acl) }
         guard let past = found.past else { throw Problem(.noNode, path: path, zxid: found.zxid) }
         return past
     }
@@ -46,31 +43,36 @@ extension PastReads {
         try readPast(path, scope: .children, at: point, call) {
             reader, moment throws(HistoryGone) in
             var found = PastChildren(
-                parent: try PastAndPresent(
+                parent: try GuardedZnode(
                     path: path, reader: reader, moment: moment, withData: false))
             guard found.parent.past != nil else { return found }
             found.page = try ChildrenNames(
                 below: path, request: request, reader: reader, moment: moment)
             guard request.includesAnything else { return found }
-            let closed = [ACL([], .anyone)]
+            // These stand for the protecting ACLs that allow and refuse the read.
+            let (allowing, refusing) = ([ACL(.write, .anyone)], [ACL([], .anyone)])
             let children = try reader.children(
                 found.page.names, of: path, at: moment.zxid, now: moment.present,
                 through: moment.now, dataLimit: request.dataLimit
-            ) { call.credentials.mayRead($0) ? ACL.open : closed }
+            ) { !$0.protects ? ACL.open : call.credentials.mayRead($0) ? allowing : refusing }
             if children.count < found.page.names.count { found.page.hasMore = true }
             found.page.names = children.map(\.name)
-            let znodes = children.map { Incarnation(path.appending($0.name), $0.znode.attributes) }
-            let deleted =
-                request.includesData ? znodes.filter { !$0.exists(in: moment.present) } : []
-            let lastACLs = try reader.lastACLs(of: Set(deleted), after: moment.zxid)
+            let paths = children.map { path.appending($0.name) }
+            let changed = zip(children, paths).filter {
+                request.includesData && !moment.present.hasKeptACL(of: $0.znode.attributes, at: $1)
+            }
+            let later = try reader.givenACLs(
+                of: Set(changed.map(\.1)), after: moment.zxid, present: moment.present)
             var access = ReadAccess(call.credentials)
-            found.children = zip(children, znodes).map { child, znode in
-                let isReadable = access.allowsPast(
-                    of: znode.path, then: child.znode.attributes.acl,
-                    now: moment.present.acl(of: znode.path), last: lastACLs[znode])
+            found.children = zip(children, paths).map { child, path in
+                let then = child.znode.attributes.acl
+                let acls = PastACLs(
+                    of: path, then: then == allowing ? ACL.open : then,
+                    later: later.of(path, from: moment.zxid.next), present: moment.present)
                 return ListedChild(
                     name: child.name, state: ZnodeState(child.znode.attributes),
-                    data: isReadable ? child.znode.data ?? [] : nil)
+                    data: access.allowsPast(of: path, by: acls) ? child.znode.data ?? [] : nil,
+                    isProtected: then.protects || acls.protect)
             }
             return found
         } answer: { found throws(Problem) in
@@ -91,33 +93,33 @@ extension PastReads {
     }
 }
 
-/// A znode at an earlier moment and now. `past` is nil if the znode did not exist at that moment.
-/// `present` is nil if it does not exist now.
-private struct PastAndPresent: Sendable {
+/// A znode at an earlier moment, and the ACLs that guard it. `past` is nil if the znode did not exist at
+/// that moment.
+private struct GuardedZnode: Sendable {
     var zxid: Zxid
     var past: PastZnode?
-    var present: PastZnode?
-    /// That of `past` when it was deleted.
-    var lastACL: [ACL]?
+    var acls: PastACLs
 
     init(
         path: ZnodePath, reader: HistoryReader, moment: PastReads.PastMoment,
         withData: Bool = true
     ) throws(HistoryGone) {
         zxid = moment.zxid
-        present = PastZnode(path, in: moment.present)
+        let present = PastZnode(path, in: moment.present)
         past = try reader.znode(
             path, at: zxid, current: present, now: moment.now, withData: withData)
-        if let znode = past.map({ Incarnation(path, $0.attributes) }),
-            !znode.exists(in: moment.present)
-        {
-            lastACL = try reader.lastACLs(of: [znode], after: zxid)[znode]
-        }
+        let isKnown = past.map { moment.present.hasKeptACL(of: $0.attributes, at: path) } ?? true
+        let later = try reader.givenACLs(
+            of: isKnown ? [] : [path], after: zxid, present: moment.present)
+        acls = PastACLs(
+            of: path, then: past?.attributes.acl ?? ACL.open,
+            later: later.of(path, from: zxid.next),
+            present: moment.present)
     }
 }
 
 private struct PastChildren: Sendable {
-    var parent: PastAndPresent
+    var parent: GuardedZnode
     var page = ChildrenNames()
     /// The children on the page, if the client wants more than their names.
     var children: [ListedChild] = []

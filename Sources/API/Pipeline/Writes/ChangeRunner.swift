@@ -71,11 +71,13 @@ package struct ChangeRunner: Sendable {
             while true {
                 let plannedAt = node.servedZxid
                 let plan = try await queues[queue].run { [progress] () throws(Problem) in
+                    // A long preparation must not be in vain.
+                    let isJustPrepared = progress.preparedFor != nil && progress.collisions == 0
                     try retryPolicy.requireRetryAllowed(
-                        after: progress.collisions, isLate: .now > deadline)
+                        after: progress.collisions, isLate: .now > deadline && !isJustPrepared)
                     return try self.plan(call, caller: caller, progress: progress, planner: planner)
                 }
-                if turn == nil,
+                if turn == nil, plan.preparation.isEmpty, progress.preparedFor == nil,
                     let folder = plan.contendedFolder(hasCollided: progress.collisions > 0)
                 {
                     turn = (folder, await turns.enter(folder, until: deadline))
@@ -91,7 +93,9 @@ package struct ChangeRunner: Sendable {
                     try await pause(.milliseconds(Int.random(in: 0...maxPause)), caller)
                     continue
                 }
-                if !plan.isPartial, let last = progress.last { return (plan, progress, last) }
+                if !plan.isPartial, progress.preparedFor == nil, let last = progress.last {
+                    return (plan, progress, last)
+                }
             }
         } catch {
             throw progress.addingProgress(error)
@@ -104,7 +108,31 @@ package struct ChangeRunner: Sendable {
     ) throws(Problem) -> Plan {
         let basis = call.planBasis(progress)
         let plan = try planner(basis)
-        if progress.hasBegun { return plan }
+        guard let last = plan.preparation.last else {
+            try check(plan, on: basis, call, caller: caller, hasBegun: progress.hasBegun)
+            return plan
+        }
+        var dryRun = DryRun(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
+        for planned in plan.preparation {
+            do {
+                try dryRun.run(planned.write)
+            } catch {
+                throw call.problem(.refused(error), planned.path(of: error))
+            }
+        }
+        let prepared = basis.prepared(by: last, to: dryRun.finish())
+        let rest = try planner(prepared)
+        assert(rest.preparation.isEmpty, "one preparation is enough")
+        try check(rest, on: prepared, call, caller: caller, hasBegun: progress.hasBegun)
+        return plan
+    }
+
+    private func check(
+        _ plan: some PlannedChange, on basis: PlanningContext, _ call: Call, caller: Caller,
+        hasBegun: Bool
+    ) throws(Problem) {
+        try plan.requireNoExposure(in: basis.tree)
+        if hasBegun { return }
         var dryRun = DryRun(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
         for (index, planned) in plan.writes.enumerated() {
             if index > 0, caller.hasLeft() { throw Problem(.abandoned) }
@@ -121,7 +149,6 @@ package struct ChangeRunner: Sendable {
                 throw call.problem(.refused(error), planned.path(of: error))
             }
         }
-        return plan
     }
 
     /// - Returns: False if the plan is out of date.
@@ -129,12 +156,18 @@ package struct ChangeRunner: Sendable {
         _ plan: Plan, for call: Call, caller: Caller, progress: inout ChangeProgress,
         willApply: (Plan, Int) throws(Problem) -> Void
     ) async throws(Problem) -> Bool {
+        for planned in plan.preparation {
+            guard let committed = try await submit(planned, for: call, caller: caller, since: .now)
+            else { return false }
+            progress.add(planned, committed, in: node.served.view())
+        }
+        if !plan.preparation.isEmpty { return true }
         var step = 0
         while let planned = plan.write(at: step, latest: node.served.view())
             ?? (progress.hasBegun ? nil : .empty)
         {
             try willApply(plan, step)
-            let isFirst = !progress.hasBegun && progress.collisions == 0
+            let isFirst = progress.last == nil && progress.collisions == 0
             guard
                 let committed = try await submit(
                     planned, for: call, caller: caller, since: isFirst ? call.receivedAt : .now)
@@ -154,6 +187,8 @@ package struct ChangeRunner: Sendable {
         try call.requireCurrentRights()
         var sender = caller
         sender.identities += planned.identities
+        // The timeline shows the change once.
+        if planned.prepares != nil { sender.identities.removeAll { [$0].purpose != nil } }
         // ZooKeeper's transactions cannot hold a change of an ACL beside the record of a key.
         if case .setACL = planned.write { sender.key = nil }
         let submitted = call.markQuorumWaitStart()

@@ -53,7 +53,7 @@ package struct TreeBuilder: Sendable {
         endSortedInsertion()
         for number in aclNumbers.values { tree.acls.release(number) }
         tree.restoreQuotas()
-        tree.lastApplied = lastApplied
+        (tree.lastApplied, tree.lastProtection) = (lastApplied, lastApplied)
         return tree
     }
 

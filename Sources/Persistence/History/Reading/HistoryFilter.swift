@@ -1,3 +1,4 @@
+import Basics
 package import Jute
 package import ZnodeTree
 
@@ -25,10 +26,19 @@ package struct HistoryFilter: Equatable, Sendable {
     package var showsMessages: Bool = false
     /// Narrows the scopes `children` and `childAttributes` to some of the children.
     var names: NameRange?
+    /// Narrows the search in the indices to these keys, which are sorted.
+    fileprivate var keys: [HistoryKey]?
 
     package init(_ path: ZnodePath, _ scope: Scope) {
         self.path = path.isRoot ? .root : path
         self.scope = scope
+    }
+
+    /// A subject for the own changes of some znodes. It may match others too. Nil without paths.
+    init?(only paths: Set<ZnodePath>) {
+        guard let top = ZnodePath.commonAncestor(of: Array(paths)) else { return nil }
+        self.init(top, paths.count == 1 ? .node : .subtree)
+        keys = paths.map { HistoryKey($0) }.sorted()
     }
 
     package func matches(_ change: Change) -> Bool {
@@ -149,8 +159,10 @@ struct HistoryKey: PathKey, Comparable, Sendable {
                 upper = HistoryKey(
                     bytes: subject.names.map { [prefix] in prefix + $0.upper } ?? behind)
             case .subtree:
-                lower = first
-                upper = HistoryKey(bytes: behind)
+                lower = subject.keys?.first ?? first
+                upper = HistoryKey(
+                    bytes: subject.keys?.last.map { $0.bytes + [HistoryKey.childrenMark] } ?? behind
+                )
             }
         }
 
@@ -183,6 +195,11 @@ struct HistoryKey: PathKey, Comparable, Sendable {
                 }
                 return subject.scope == .childAttributes || !key.isOfChildren
             case .subtree:
+                if let keys = subject.keys {
+                    let next = keys.partitionIndex { $0 > key }
+                    lower = next < keys.count ? keys[next] : upper
+                    return next > 0 && keys[next - 1] == key
+                }
                 // Skips siblings such as `/a-b`, whose keys come between `/a` and `/a/c`.
                 guard key == first || key.bytes.starts(with: prefix) else {
                     lower = max(lower, HistoryKey(bytes: prefix))

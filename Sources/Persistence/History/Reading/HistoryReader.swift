@@ -156,6 +156,18 @@ package struct HistoryReader {
         }
     }
 
+    /// Visits the deletions of znodes at these paths, the oldest first.
+    package func forEachDeletion(
+        at paths: Set<ZnodePath>, after: Zxid, through: Zxid, _ body: (Change) -> Void
+    ) throws(HistoryGone) {
+        guard let subject = HistoryFilter(only: paths) else { return }
+        try forEachChange(
+            subject, after: after, through: through, where: { paths.contains($0.path) }
+        ) { change, _ in
+            if change.kind == .deleted, paths.contains(change.path) { body(change) }
+        }
+    }
+
     /// Visits the transactions that concern a subject, the newest first. Each transaction comes in
     /// one piece, without the data that the transaction has replaced or deleted. Changes that do
     /// not concern the subject may be missing.

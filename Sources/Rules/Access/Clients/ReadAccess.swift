@@ -58,7 +58,16 @@ extension Credentials {
                 && !["world", "ip"].contains(entry.identity.scheme)
         }
         return Problem(
-            credentialsHelp && !areGiven ? .unauthenticated : .forbidden, path: path)
+            credentialsHelp && !areGiven ? .unauthenticated : .forbidden,
+            namingRights(for: permission, by: [acl]).map { "This znode is protected. \($0)" },
+            path: path)
+    }
+
+    /// A sentence with the rights that would open these ACLs. The public learns nothing of an ACL.
+    package func namingRights(for permission: Permissions, by acls: [[ACL]]) -> String? {
+        let rights = Set(acls.compactMap { $0.missingRight(for: permission)?.identity.id }).sorted()
+        if rights.isEmpty || isAnonymous { return nil }
+        return "You need the right\(rights.count > 1 ? "s" : "") \(rights.joined(separator: ", "))."
     }
 }
 
@@ -76,14 +85,8 @@ package struct ReadAccess {
 
     package mutating func allows(_ acl: [ACL]) -> Bool { access.allows(.read, by: acl) }
 
-    /// The rule for the past of a path: the ACL of that moment must allow the read. If the path exists
-    /// now, its present ACL must allow it too, even if the znode was deleted and created again. So
-    /// must the `last` ACL of a deleted znode, or a deletion would open the values that it has protected.
-    package mutating func allowsPast(
-        of path: ZnodePath, then: [ACL], now: [ACL]?, last: [ACL]? = nil
-    ) -> Bool {
-        allows(then) && now.map { allows($0) } != false && last.map { allows($0) } != false
-            && !SystemPath.isPrivate(path)
+    package mutating func allowsPast(of path: ZnodePath, by acls: PastACLs) -> Bool {
+        acls.all.allSatisfy { allows($0) } && !SystemPath.isPrivate(path)
     }
 
     package mutating func refusal(
@@ -94,9 +97,4 @@ package struct ReadAccess {
         refused = (acl, code)
         return code
     }
-}
-
-extension [ACL] {
-    /// Whether this ACL hides a value from some clients.
-    package var protects: Bool { !AccessPolicy.allows(.read, to: [], by: self) }
 }

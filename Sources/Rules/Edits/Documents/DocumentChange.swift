@@ -23,15 +23,17 @@ package struct DocumentChange: Sendable {
     /// accident; see `DocumentPlanner.refuseAccidents`.
     var statesExact: Bool
     /// Gives the tag of the present document. Its writer has usually just read it, so a cache has it.
-    var render: @Sendable (ZnodePath, DataTree, Document.Values) -> RenderedDocument?
+    var render: @Sendable (RenderingCache.Key, DataTree) -> RenderedDocument?
+    let openDocuments: OpenDocuments
 
     package init(
         path: ZnodePath, document: Document, merges: Bool, acl: [ACL]? = nil,
         ifMatch: EntityTagCondition? = nil, mustBeMissing: Bool = false, isDryRun: Bool = false,
         mayDelete: Bool = true, statesExact: Bool = true,
-        render: @escaping @Sendable (ZnodePath, DataTree, Document.Values) -> RenderedDocument? = {
-            RenderedDocument($0, in: $1, $2)
-        }
+        render: @escaping @Sendable (RenderingCache.Key, DataTree) -> RenderedDocument? = {
+            $0.render($1)
+        },
+        openDocuments: OpenDocuments = OpenDocuments()
     ) {
         self.path = path
         self.document = document
@@ -43,6 +45,7 @@ package struct DocumentChange: Sendable {
         self.mayDelete = mayDelete
         self.statesExact = statesExact
         self.render = render
+        self.openDocuments = openDocuments
     }
 
     /// Whether `null` is a value, and not the absence of one.
@@ -63,9 +66,11 @@ package struct DocumentChange: Sendable {
     }
 
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
-        try checkCondition(basis)
+        let hasReadParts = try checkCondition(basis)
         let planner = try DocumentPlanner(self, basis)
         var edit = planner.edit
+        edit.statesACLs = acl != nil
+        if acl == nil { edit.origins = origins(in: edit, hasReadParts: hasReadParts) }
         if basis.tree.hasQuotas { edit.moveShrinkingOperationsFirst() }
         if approvedPlans?.contains(edit.planTag) == false {
             throw Problem(
@@ -80,7 +85,7 @@ package struct DocumentChange: Sendable {
             within: comparesState ? path : planner.top,
             guardsAll: comparesState || !merges && !basis.progress.prefersSingleGuards)
         if isDryRun {
-            edit.tag = readableTag(basis) ?? edit.planTag
+            edit.tag = (edit.keptParts.isEmpty ? readableTag(basis) : nil) ?? edit.planTag
         } else if !merges, ifMatch == nil, let first = edit.deletions.first {
             throw Problem(
                 .preconditionRequired,
@@ -94,26 +99,38 @@ package struct DocumentChange: Sendable {
 
     /// Nil if the document is too large, or has a hidden part, which its tag would help to guess.
     private func readableTag(_ basis: PlanningContext) -> EntityTag? {
-        guard let present = render(path, basis.tree, .exact) else { return .missing }
+        guard let present = render(.init(path: path, values: .exact), basis.tree) else {
+            return .missing
+        }
         let survey = present.survey
         return survey.isWithinLimits && survey.acls.allSatisfy(basis.credentials.mayRead)
             ? present.tag : nil
     }
 
-    private func checkCondition(_ basis: PlanningContext) throws(Problem) {
+    /// - Returns: Whether `If-Match` shows that the client has read protected znodes of the document.
+    private func checkCondition(_ basis: PlanningContext) throws(Problem) -> Bool {
         let exists = basis.tree.find(path) != nil
         let isExpected = exists ? !mustBeMissing : ifMatch != .any
-        if isExpected, !comparesState { return }
+        if isExpected, !comparesState { return false }
         var tags: [EntityTag] = []
         if case .tags(let stated) = ifMatch { tags = stated }
         // A tag of either view names a state.
         let views = Document.Values.allCases.filter { tags.map(\.documentView).contains($0) }
         var tag = EntityTag.missing
         for view in views.isEmpty ? [.exact] : views {
-            let present = render(path, basis.tree, view)
-            try present?.survey.requireDocument(for: basis.credentials)
-            tag = present?.tag ?? .missing
-            if isExpected, tags.contains(tag) { return }
+            let whole = render(.init(path: path, values: view), basis.tree)
+            var readable = [whole]
+            if let whole, whole.hasProtectedZnodes {
+                let rest = render(.init(path: path, values: view, omitsParts: true), basis.tree)
+                readable =
+                    whole.survey.acls.allSatisfy(basis.credentials.mayRead)
+                    ? [rest, whole] : [rest]
+            }
+            for present in readable {
+                try present?.survey.requireDocument(for: basis.credentials)
+                tag = present?.tag ?? .missing
+                if isExpected, tags.contains(tag) { return present?.hasProtectedZnodes == true }
+            }
         }
         throw Problem(
             .preconditionFailed,

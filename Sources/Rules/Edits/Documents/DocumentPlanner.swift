@@ -19,6 +19,8 @@ struct DocumentPlanner {
     private let change: DocumentChange
     private let hasRoomForNote: Bool
     private var access: ReadAccess
+    /// Whether the document has no protected znode; nil until that matters.
+    private var isOpen: Bool?
     /// The size of the paths that were made, which can be far longer than their members.
     private var work: Int = 0
     private var tree: DataTree { edit.tree }
@@ -239,7 +241,8 @@ struct DocumentPlanner {
         return childCount > 0 || data != own || staysObject ? .folder : .leaf(own)
     }
 
-    /// Deletes the children that the document lacks.
+    /// Deletes the children that the document lacks. Protected parts stay, so that one file serves the
+    /// clients that may read them and those that may not.
     ///
     /// - Returns: How many keys are left.
     private mutating func removeUnlistedChildren(of znode: ZnodeID, _ plan: inout NotePlan)
@@ -250,7 +253,7 @@ struct DocumentPlanner {
         let keys = try children(of: znode)
         var count = keys.count
         for child in keys where !wanted.contains(tree.name(of: child)) {
-            guard try remove(child) == .missing else { continue }
+            guard try remove(child, keepsParts: true) == .missing else { continue }
             plan.forget(tree.name(of: child))
             count -= 1
         }
@@ -258,7 +261,10 @@ struct DocumentPlanner {
     }
 
     private mutating func readableStat(_ znode: ZnodeID) throws(Problem) -> Stat {
-        guard access.allows(tree.acl(of: znode)) else { throw .hiddenPart(of: change.path) }
+        guard access.allows(tree.acl(of: znode)) else {
+            throw SubtreeSurvey(change.path, in: tree, .document).refusal(
+                for: edit.basis.credentials)
+        }
         return tree.stat(of: znode)
     }
 
@@ -297,7 +303,9 @@ struct DocumentPlanner {
     }
 
     /// Deletes a subtree. Ephemerals stay, and their ancestors only lose their values.
-    private mutating func remove(_ top: ZnodeID) throws(Problem) -> ZnodeShape {
+    private mutating func remove(_ top: ZnodeID, keepsParts: Bool = false) throws(Problem)
+        -> ZnodeShape
+    {
         let tree = tree
         guard change.mayDelete else {
             throw Problem(
@@ -306,7 +314,12 @@ struct DocumentPlanner {
                 path: tree.path(of: top).parent)
         }
         var holding: Set<ZnodeID?> = []
+        let parts = keepsParts ? try keepParts(below: top) : []
         try tree.forEachFromLeaves(to: top) { znode throws(Problem) in
+            if !parts.isEmpty, parts.contains(znode) {
+                holding.insert(tree.parent(of: znode))
+                return true
+            }
             let (stat, path) = (try readableStat(znode), tree.path(of: znode))
             try chargeWork(path.bytes.count)
             var condition = Condition.mzxid([stat.mzxid])
@@ -328,6 +341,29 @@ struct DocumentPlanner {
             return true
         }
         return holding.isEmpty ? .missing : .folder
+    }
+
+    /// Lists the protected parts at and below a znode as kept.
+    ///
+    /// - Returns: All their znodes.
+    private mutating func keepParts(below top: ZnodeID) throws(Problem) -> Set<ZnodeID> {
+        let tree = tree
+        let isKnownOpen = isOpen ?? change.openDocuments.contains(change.path, in: tree)
+        isOpen = isKnownOpen
+        if isKnownOpen { return [] }
+        var tops: [ZnodeID] = []
+        tree.forEachKey(from: top) { znode in
+            guard tree.isProtectedPart(znode) else { return true }
+            tops.append(znode)
+            return false
+        }
+        var parts: Set<ZnodeID> = []
+        for part in tops {
+            edit.keptParts.append(tree.path(of: part))
+            try chargeWork(edit.keptParts.last?.bytes.count ?? 0)
+            tree.forEachFromLeaves(to: part) { parts.insert($0).inserted }
+        }
+        return parts
     }
 
     private mutating func children(of znode: ZnodeID) throws(Problem) -> [ZnodeID] {

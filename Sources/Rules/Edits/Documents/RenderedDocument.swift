@@ -22,13 +22,16 @@ package final class RenderedDocument: Sendable {
     private let packed: Mutex<[UInt8]??> = Mutex(nil)
 
     /// Nil if the znode does not exist.
-    package init?(_ path: ZnodePath, in tree: DataTree, _ values: Document.Values = .exact) {
+    package init?(
+        _ path: ZnodePath, in tree: DataTree, _ values: Document.Values = .exact,
+        omitsParts: Bool = false
+    ) {
         guard let top = tree.find(path) else { return nil }
-        let survey = SubtreeSurvey(path, in: tree, .document)
+        let survey = SubtreeSurvey(path, in: tree, .document, omitsParts: omitsParts)
         var hasTypes = false
         func text(_ values: Document.Values) -> [UInt8] {
             guard survey.isWithinLimits else { return [] }
-            let writer = SubtreeWriter(tree: tree, values: values)
+            let writer = SubtreeWriter(tree: tree, values: values, omitsParts: omitsParts)
             defer { hasTypes = writer.hasTypes }
             return JSONWriter.line(reserving: survey.bytes + 6 * survey.znodes + 16) {
                 writer.writeMembers(of: top, to: &$0)
@@ -42,7 +45,7 @@ package final class RenderedDocument: Sendable {
         tag = EntityTag(opaque: Array("d".utf8) + digits + ending.utf8)
         self.survey = survey
         forgottenVersion = ForgottenValues.version(in: tree)
-        hasProtectedZnodes = survey.acls.contains(where: \.protects)
+        hasProtectedZnodes = survey.hasProtectedZnodes
         accessWork = survey.acls.reduce(0) { $0 + 128 * $1.count }
     }
 
@@ -71,10 +74,12 @@ extension EntityTag {
 private final class SubtreeWriter {
     let tree: DataTree
     let values: Document.Values
+    let omitsParts: Bool
     /// Whether some leaf has another type than its text says.
     var hasTypes: Bool = false
 
-    init(tree: DataTree, values: Document.Values) {
+    init(tree: DataTree, values: Document.Values, omitsParts: Bool) {
+        self.omitsParts = omitsParts
         self.tree = tree
         self.values = values
     }
@@ -88,6 +93,7 @@ private final class SubtreeWriter {
         let note = stored?.hasKeys == true ? stored : nil
         let names = note.map { FolderNames(of: tree.path(of: znode), $0, in: tree) }
         tree.forEachKey(of: znode) { child in
+            if omitsParts, tree.isProtectedPart(child) { return true }
             if let names {
                 names.memberName(for: tree.name(of: child)).withUnsafeBufferPointer {
                     json.key(utf8: $0)

@@ -8,13 +8,20 @@ package import ZnodeTree
 /// Lets all polls and waiters of a document share one rendering, until its subtree changes. It also
 /// keeps the last few earlier renderings, from which readers can get a patch.
 package final class RenderingCache: Sendable {
-    package struct Key: Hashable {
+    package struct Key: Hashable, Sendable {
         package let path: ZnodePath
         package let values: Document.Values
+        package let omitsParts: Bool
 
-        package init(path: ZnodePath, values: Document.Values) {
+        package init(path: ZnodePath, values: Document.Values, omitsParts: Bool = false) {
+            self.omitsParts = omitsParts
             self.path = path
             self.values = values
+        }
+
+        /// Nil if the znode does not exist.
+        package func render(_ tree: DataTree) -> RenderedDocument? {
+            RenderedDocument(path, in: tree, values, omitsParts: omitsParts)
         }
     }
 
@@ -67,7 +74,7 @@ package final class RenderingCache: Sendable {
     package func cachedOrRendered(_ key: Key) -> Found {
         if let found = cached(key) { return found }
         let (tree, seal) = served.view(sealing: key.path)
-        guard let rendering = RenderedDocument(key.path, in: tree, key.values) else {
+        guard let rendering = key.render(tree) else {
             served.release(seal)
             return Found(rendering: nil, zxid: tree.lastApplied)
         }
@@ -86,16 +93,14 @@ package final class RenderingCache: Sendable {
     }
 
     /// The rendering of a recent view of the served tree.
-    package func rendering(of path: ZnodePath, in view: DataTree, _ values: Document.Values)
-        -> RenderedDocument?
-    {
-        if let entry = lookUpAndTouch(Key(path: path, values: values)),
+    package func rendering(_ key: Key, in view: DataTree) -> RenderedDocument? {
+        if let entry = lookUpAndTouch(key),
             entry.madeAt <= view.lastApplied, let zxid = served.zxid(ifIntact: entry.seal),
             view.lastApplied <= zxid
         {
             return entry.rendering
         }
-        return RenderedDocument(path, in: view, values)
+        return key.render(view)
     }
 
     private func lookUpAndTouch(_ key: Key) -> Entry? {

@@ -11,6 +11,15 @@ package struct Edit: PlannedChange {
     package private(set) var operations: [Operation] = []
     /// The ephemerals that the client has asked to delete.
     var kept: [ZnodePath] = []
+    /// The protected parts that a document has left out.
+    var keptParts: [ZnodePath] = []
+    package internal(set) var origins: [ZnodePath: Origin] = [:]
+    package internal(set) var preparation: [PlannedWrite] = []
+    /// Whether the client has chosen the ACLs of all new znodes.
+    var statesACLs: Bool = false
+    /// Otherwise, the new znodes that have ACLs of their own. The leader gives the others those of
+    /// their parents, which may have been protected since this plan was made.
+    var withOwnACLs: Set<ZnodePath> = []
     /// The ephemerals that an undo cannot bring back, or that a copy leaves out.
     package internal(set) var skipped: [ZnodePath] = []
     /// The state that a copy or a move has read.
@@ -165,8 +174,14 @@ package struct Edit: PlannedChange {
             condition.czxid = tree.stat(of: path)?.czxid
             return .setACL(path, acl, condition)
         }
-        return .transaction(
-            noteGuards + guards + operations.map { TransactionStep($0) }.adding(counterPairs))
+        let steps = operations.map { operation in
+            var step = TransactionStep(operation)
+            if !statesACLs, case .create(let create) = operation {
+                step.copiesACL = withOwnACLs.isEmpty || !withOwnACLs.contains(create.path)
+            }
+            return step
+        }
+        return .transaction(noteGuards + guards + steps.adding(counterPairs))
     }
 
     package func write(at step: Int) -> PlannedWrite? {
@@ -214,7 +229,8 @@ package struct Edit: PlannedChange {
                 becoming: operation.newValue.map { isFolder ? .folder : .leaf($0) } ?? .missing,
                 to: &json)
         }
-        json.member("kept", kept)
+        json.member("kept", kept + keptParts)
+        if !keptParts.isEmpty { json.member("keptProtected", keptParts) }
         if !skipped.isEmpty { json.member("skipped", skipped) }
         if tag != nil { json.member("plan", planTag) }
     }
@@ -235,7 +251,7 @@ package struct Edit: PlannedChange {
             if case .create(let create) = operation { create.acl } else {
                 tree.acl(of: path) ?? ACL.open
             }
-        if acl.protects {
+        if acl.protects || origins[path] != nil {
             json.member("protected", true)
         }
     }
@@ -248,7 +264,7 @@ extension TransactionStep {
 }
 
 extension Operation {
-    fileprivate var newValue: [UInt8]? {
+    var newValue: [UInt8]? {
         switch self {
         case .create(let create): create.data ?? []
         case .setData(_, let data, _): data ?? []

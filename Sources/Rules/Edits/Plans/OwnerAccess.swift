@@ -21,22 +21,28 @@ package struct OwnerAccess {
         access = ReadAccess(credentials)
     }
 
-    /// Whether the client may read the znode before and after the change, and in `tree`.
+    /// Whether the client may read the znode before and after the change, and in `tree`. That is enough
+    /// to learn of the change, but not to get its values.
     package mutating func mayRead(_ change: Change, now tree: DataTree? = nil) -> Bool {
         isAdministrator
-            || [change.znode.acl, change.replaced.acl ?? change.znode.acl].allSatisfy {
-                access.allowsPast(of: change.path, then: $0, now: tree?.acl(of: change.path))
-            }
+            || !SystemPath.isPrivate(change.path)
+                && [change.znode.acl, change.replaced.acl, tree?.acl(of: change.path)].allSatisfy {
+                    $0.map { access.allows($0) } != false
+                }
+    }
+
+    package mutating func mayReadPast(of path: ZnodePath, by acls: PastACLs) -> Bool {
+        isAdministrator || access.allowsPast(of: path, by: acls)
     }
 
     /// Refuses a subtree unless the client may read all of it, with the hashes of passwords in its ACLs.
     package static func requireSubtreeReadable(
-        _ path: ZnodePath, in tree: DataTree, _ credentials: Credentials
+        _ path: ZnodePath, in tree: DataTree, except: [ZnodePath] = [], _ credentials: Credentials
     )
         throws(Problem)
     {
         if credentials.role == .admin { return }
-        let survey = SubtreeSurvey(path, in: tree, limits)
+        let survey = SubtreeSurvey(path, in: tree, limits, except: except)
         try survey.requireReadable(by: credentials)
         guard survey.isWithinLimits else { throw tooLarge }
         for acl in survey.acls

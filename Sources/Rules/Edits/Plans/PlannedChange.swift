@@ -7,7 +7,7 @@ package import ZnodeTree
 
 /// All that a planner may know.
 package struct PlanningContext: Sendable {
-    package let tree: DataTree
+    package private(set) var tree: DataTree
     package let credentials: Credentials
     /// Whether znodes can have a TTL (`extendedTypesEnabled`).
     package var extendedTypes: Bool
@@ -29,6 +29,13 @@ package struct PlanningContext: Sendable {
         self.configuredExtraBytes = configuredExtraBytes
         self.extraBytes = extraBytes
         self.progress = progress
+    }
+
+    /// This context as it would be after a plan's preparation, which leads to `result`.
+    package func prepared(by last: PlannedWrite, to result: DataTree) -> PlanningContext {
+        var next = self
+        (next.tree, next.progress.preparedFor) = (result, last.prepares)
+        return next
     }
 
     func fits(_ write: Write) -> Bool { DryRun.fits(write, in: tree, extraBytes: extraBytes) }
@@ -64,6 +71,11 @@ package protocol PlannedChange: Sendable {
     func write(at step: Int, latest: DataTree) -> PlannedWrite?
     /// Whether another plan must follow this one.
     var isPartial: Bool { get }
+    /// The origins of the values that the client has not typed, by their new paths.
+    var origins: [ZnodePath: Origin] { get }
+    /// Changes of ACLs that must come before all other writes. They break the plan's guards, so it is
+    /// made again after them.
+    var preparation: [PlannedWrite] { get }
     /// The folder in which this plan collides with plans for other keys; see `FolderWriteQueue`.
     func contendedFolder(hasCollided: Bool) -> ZnodePath?
 }
@@ -72,6 +84,8 @@ extension PlannedChange {
     package func write(at step: Int, latest: DataTree) -> PlannedWrite? { write(at: step) }
 
     package var isPartial: Bool { false }
+    package var origins: [ZnodePath: Origin] { [:] }
+    package var preparation: [PlannedWrite] { [] }
 
     package func contendedFolder(hasCollided: Bool) -> ZnodePath? { nil }
 
@@ -93,6 +107,8 @@ package struct PlannedWrite: PlannedChange {
     package var isPartial: Bool = false
     /// If not nil, the guard of a subtree is about neither ephemerals nor these subtrees.
     package var spared: [ZnodePath]?
+    /// For a write of a preparation: a hash of the rest of its plan, so that an approval can outlast it.
+    package var prepares: EntityTag?
 
     /// What the leader must know about this write, besides the client's identities.
     package var identities: [Identity] { spared.map(Identity.sparing) ?? [] }
@@ -120,6 +136,13 @@ package struct PlannedWrite: PlannedChange {
 }
 
 extension PlannedWrite {
+    /// Gives an existing znode an ACL, unless it has got another one meanwhile.
+    init(giving acl: [ACL], to path: ZnodePath, _ stat: Stat) {
+        var condition = Condition.version(stat.aversion)
+        condition.czxid = stat.czxid
+        self.init(write: .setACL(path, acl, condition))
+    }
+
     package init(_ operations: [Operation]) {
         self.init(write: .transaction(operations.map { TransactionStep($0) }))
     }
@@ -142,6 +165,10 @@ package struct ChangeProgress: Sendable {
     package private(set) var disorderedQueue: ZnodePath?
     /// How many plans in a row were out of date.
     package private(set) var collisions: Int = 0
+    /// See `PlannedWrite.prepares`. Nil unless the last write was one of a preparation.
+    package fileprivate(set) var preparedFor: EntityTag?
+    /// Whether more than a preparation has been applied.
+    package private(set) var hasBegun: Bool = false
 
     package init() {}
 
@@ -151,8 +178,6 @@ package struct ChangeProgress: Sendable {
     /// single znodes can be too many, and fail if a folder gets a new ephemeral. So the two take turns.
     var prefersSingleGuards: Bool { !collisions.isMultiple(of: 2) }
 
-    package var hasBegun: Bool { last != nil }
-
     package mutating func add(
         _ write: PlannedWrite, _ committed: WriteOutcome.Committed, in tree: DataTree
     ) {
@@ -160,7 +185,8 @@ package struct ChangeProgress: Sendable {
         counts.changed += write.counts.changed
         counts.deleted += write.counts.deleted
         counts.acl += write.counts.acl
-        (last, collisions) = (committed, 0)
+        (last, collisions, preparedFor) = (committed, 0, write.prepares)
+        if write.prepares == nil { hasBegun = true }
         let overtaken = committed.changes.last {
             $0.kind == .created && tree.exceedsSequenceCounter($0.path)
         }

@@ -1,5 +1,5 @@
 package import APITypes
-import Access
+package import Access
 import JSON
 package import Jute
 import Replica
@@ -16,7 +16,7 @@ package struct SubtreeCopy: Sendable {
     package let source: ZnodePath
     package let destination: ZnodePath
     package let isMove: Bool
-    /// Nil refuses to put an open znode into a protected folder.
+    /// Nil refuses to put an open znode into a protected folder. Only `keep` lets it become public.
     let openACLs: OpenACLRule?
 
     package init(
@@ -28,12 +28,15 @@ package struct SubtreeCopy: Sendable {
         self.openACLs = openACLs
     }
 
-    package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
+    package func plan(_ basis: PlanningContext, published: PublicSubtrees = PublicSubtrees())
+        throws(Problem) -> Edit
+    {
         let tree = basis.tree
         let top = try checkPlaces(basis)
         var edit = Edit(basis)
         edit.adviceIfTooLarge =
             "Take one child after the other, or use `aviary export` and `aviary import --in-steps`."
+        edit.statesACLs = openACLs == .keep
         // The deletions come first, because a leader checks a quota after each operation.
         if isMove { try delete(top, with: &edit) }
         let folderACL = tree.aclForChild(of: destination)
@@ -41,7 +44,7 @@ package struct SubtreeCopy: Sendable {
             try basis.credentials.require(.write, at: missing)
             try edit.add(.create(CreateOperation(path: missing, acl: folderACL)))
         }
-        try copy(top, into: folderACL, with: &edit)
+        try copy(top, into: folderACL, published, with: &edit)
         try edit.add(entries(basis))
         // A copy has the state from which it was planned, so a busy source cannot make it fail. A move
         // must not lose a later write.
@@ -90,8 +93,9 @@ package struct SubtreeCopy: Sendable {
         }
     }
 
-    private func copy(_ top: ZnodeID, into folderACL: [ACL], with edit: inout Edit) throws(Problem)
-    {
+    private func copy(
+        _ top: ZnodeID, into folderACL: [ACL], _ published: PublicSubtrees, with edit: inout Edit
+    ) throws(Problem) {
         let tree = edit.tree
         var counters = SequenceCounters()
         // Siblings share their folder's path, so that `edit.add` counts each path as soon as it is made.
@@ -99,9 +103,21 @@ package struct SubtreeCopy: Sendable {
         while let (znode, folder, parentACL) = pending.popLast() {
             let path = folder?.appending(tree.name(of: znode)) ?? destination
             var acl = tree.acl(of: znode)
-            if folderACL.protects, !acl.protects {
-                guard let openACLs else { throw Problem(.openACL, Self.openACLDetail, path: path) }
-                if openACLs == .inherit { acl = parentACL }
+            if folderACL.protects, !acl.protects, openACLs == .inherit {
+                acl = parentACL
+                if isMove { protectSource(znode, with: acl, in: &edit) }
+            } else if !acl.isOpen || !parentACL.isOpen {
+                edit.withOwnACLs.insert(path)
+            }
+            if !acl.protects, openACLs != .keep {
+                if folderACL.protects {
+                    edit.origins[path] = Origin(
+                        acls: [folderACL], isOfPlace: true, explanation: Self.openACLDetail)
+                } else if published.publicationZxid(of: path) != nil,
+                    published.publicationZxid(of: tree.path(of: znode)) == nil
+                {
+                    edit.origins[path] = Origin(wasPrivate: true, explanation: Self.publicDetail)
+                }
             }
             try edit.add(
                 .create(
@@ -132,6 +148,20 @@ package struct SubtreeCopy: Sendable {
         }
         edit.counterPairs = try counters.pairs(for: edit.operations, in: tree)
     }
+
+    /// The history of the old path has the value too, so that path gets the new ACL first.
+    private func protectSource(_ znode: ZnodeID, with acl: [ACL], in edit: inout Edit) {
+        let tree = edit.tree
+        guard tree.data(of: znode)?.mayBeSecret == true else { return }
+        var write = PlannedWrite(giving: acl, to: tree.path(of: znode), tree.stat(of: znode))
+        write.prepares = .missing
+        edit.preparation.append(write)
+    }
+
+    private static let publicDetail: String = """
+        This value would become public, because anybody can read its new subtree. Set acl to keep to \
+        publish it.
+        """
 
     private static let openACLDetail: String = """
         This znode would be open to all, although its new folder is protected. Set acl to inherit to \

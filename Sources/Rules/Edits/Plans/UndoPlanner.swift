@@ -20,6 +20,7 @@ package struct UndoPlanner: Sendable {
     private let credentials: Credentials
     /// See `HistoryReader.notes(around:)`.
     package var earlierNotes: [ZnodePath: DocumentNote] = [:]
+    package var laterACLs: GivenACLs = GivenACLs()
     package var counters: SequenceCounters = SequenceCounters()
 
     package init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
@@ -81,9 +82,8 @@ package struct UndoPlanner: Sendable {
 
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
         var access = OwnerAccess(basis.credentials)
-        guard changes.allSatisfy({ access.mayRead($0, now: basis.tree) }) else {
-            throw OwnerAccess.hidden
-        }
+        guard changes.allSatisfy({ access.mayReadPast(of: $0.path, by: acls(of: $0, basis.tree)) })
+        else { throw OwnerAccess.hidden }
         let forgotten = ForgottenValues(in: basis.tree)
         if changes.contains(where: {
             forgotten.hasValue(replacedBy: $0, at: zxid)
@@ -115,7 +115,8 @@ package struct UndoPlanner: Sendable {
                     try requireUnchanged(
                         after: change, forgotten: forgotten, notes: &present, edit: &edit)
                 }
-                try edit.add(inverseOperation(of: change, in: basis.tree, touched))
+                try add(
+                    inverseOperation(of: change, in: basis.tree, touched), undoing: change, &edit)
             }
             try restoreEntries(besides: edit, in: returned, &restored)
             try edit.add(restored)
@@ -128,6 +129,36 @@ package struct UndoPlanner: Sendable {
         }
         return edit
     }
+
+    private func acls(of change: Change, _ tree: DataTree) -> PastACLs {
+        PastACLs(
+            of: change.path, then: change.znode.acl,
+            later: laterACLs.of(change.path, from: zxid.next), present: tree)
+    }
+
+    /// A deleted znode returns with the newest ACL that has protected its path.
+    private func add(_ inverse: Operation, undoing change: Change, _ edit: inout Edit)
+        throws(Problem)
+    {
+        let (path, acls) = (change.path, acls(of: change, edit.tree))
+        if acls.protect {
+            edit.origins[path] = Origin(acls: acls.all, explanation: Self.exposureDetail)
+        }
+        guard case .create(var create) = inverse else { return try edit.add(inverse) }
+        create.acl = acls.newest ?? create.acl
+        let folder = path.parent ?? .root
+        if !create.acl.isOpen || edit.withOwnACLs.contains(folder)
+            || !edit.tree.aclForChild(of: folder).isOpen
+        {
+            edit.withOwnACLs.insert(path)
+        }
+        try edit.add(.create(create))
+    }
+
+    private static let exposureDetail: String = """
+        An ACL has hidden the earlier value from clients that can read this znode. To get the value \
+        back with its ACL, roll back with --restore-acl, or "restoreAcl":true.
+        """
 
     /// The deleted folders that are back as they were, each with its earlier note. A client that
     /// registers again creates its folders within a moment, which must not prevent the undo.

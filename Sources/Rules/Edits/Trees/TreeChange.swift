@@ -1,5 +1,5 @@
 package import APITypes
-import Access
+package import Access
 import JSON
 package import Jute
 import Replica
@@ -34,9 +34,11 @@ package struct TreeChange: Sendable {
     var approved: [EntityTag]?
     /// The largest number of znodes that a dry run lists for each kind of change.
     package var limit: Int
-    /// Whether a znode may become open although it or its folder is protected. Every export states its ACLs,
-    /// so that is usually an accident.
-    package var mayOpen: Bool = true
+    /// For an import. Nil refuses to open a znode that is protected, or whose folder is. Every export
+    /// states its ACLs, so that is usually an accident.
+    package var openACLs: OpenACLRule? = .keep
+    /// For a rollback: the paths that other ACLs than those of `target` guard.
+    package var pastACLs: [ZnodePath: PastACLs] = [:]
     /// For an import: the time, in milliseconds since 1970; see `SignOfUse`.
     package var now: Int64?
     /// Whether nobody has seen a preview, or has decided for the change in another way.
@@ -75,6 +77,7 @@ package struct TreeChange: Sendable {
             // applied, the remaining changes need a new approval.
             guard !basis.progress.hasBegun,
                 approved.contains(where: { $0.stronglyMatches(plan.tag) })
+                    || basis.progress.preparedFor == plan.tagOfValues
             else {
                 throw Problem(
                     .preconditionFailed, "The difference has changed since the dry run.",
@@ -105,7 +108,8 @@ package struct TreeChange: Sendable {
         if let forgotten, forgotten != ForgottenValues.version(in: basis.tree) {
             throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
         }
-        try OwnerAccess.requireSubtreeReadable(path, in: basis.tree, basis.credentials)
+        try OwnerAccess.requireSubtreeReadable(
+            path, in: basis.tree, except: rules.except, basis.credentials)
         if moment == nil, target.find(path) == nil {
             throw Problem(.noNode, Self.missingInSnapshot, path: path)
         }
@@ -117,25 +121,7 @@ package struct TreeChange: Sendable {
                 "An owner's import is one transaction, which cannot change an ACL. Use /v1/acl.",
                 path: plan.difference.path(of: entry))
         }
-        if !mayOpen, !basis.progress.hasBegun { try refuseOpenZnodes(in: plan.difference) }
         return plan
-    }
-
-    private func refuseOpenZnodes(in difference: TreeDifference) throws(Problem) {
-        let tree = difference.currentTree
-        for entry in difference.create {
-            // A folder that the import creates has the protection that its file has chosen.
-            guard case let new = difference.path(of: entry), let folder = new.parent,
-                new == path || tree.find(folder) != nil, tree.aclForChild(of: folder).protects
-            else { continue }
-            if !difference.targetACL(of: entry).protects { throw Problem(.openACL, path: new) }
-        }
-        for entry in difference.acl + difference.change.filter(\.isRecreated)
-        where entry.current.map(tree.acl)?.protects == true
-            && !difference.targetACL(of: entry).protects
-        {
-            throw Problem(.openACL, path: difference.path(of: entry))
-        }
     }
 
     private func refuseSurprises(in plan: TreePlan) throws(Problem) {

@@ -1,6 +1,6 @@
 package import APITypes
 import JSON
-internal import Jute
+package import Jute
 import Replica
 package import ZnodeTree
 
@@ -15,6 +15,10 @@ package struct TreePlan: PlannedChange {
     /// A hash of the operations. All members compute the same tag for the same two trees. The tag
     /// changes when the difference or one of its znodes changes.
     package private(set) var tag: EntityTag = .missing
+    /// The same without the changes of ACLs.
+    private(set) var tagOfValues: EntityTag = .missing
+    package let origins: [ZnodePath: Origin]
+    package private(set) var preparation: [PlannedWrite] = []
     /// The size of all steps, without their guard.
     private(set) var size = RequestSize()
     /// Whether all steps fit into one transaction, with their guards.
@@ -38,6 +42,7 @@ package struct TreePlan: PlannedChange {
     init(_ change: TreeChange, _ basis: PlanningContext) throws(Problem) {
         self.change = change
         noted = try DifferenceWithNotes(change, basis)
+        origins = change.origins(in: noted.znodes, hasBegun: basis.progress.hasBegun)
         var hash = SHA256()
         var counters = change.counters
         for index in 0..<stepCount {
@@ -51,6 +56,8 @@ package struct TreePlan: PlannedChange {
             hash.update(Array("\(body.count) \(step.mzxid ?? .zero) ".utf8))
             hash.update(body)
         }
+        tagOfValues = EntityTag(opaque: hash.finish().bytes)
+        preparation = change.preparation(for: difference, by: basis.credentials, rest: tagOfValues)
         for entry in difference.acl {
             let acl = difference.targetACL(of: entry)
             try TreePlan.check(acl, difference.path(of: entry))
@@ -136,10 +143,8 @@ package struct TreePlan: PlannedChange {
         guard changesACL, let entry = difference.acl.dropFirst(step - stepCount).first,
             let stat = entry.current.map(difference.currentTree.stat)
         else { return nil }
-        var condition = Condition.version(stat.aversion)
-        condition.czxid = stat.czxid
         var planned = PlannedWrite(
-            write: .setACL(difference.path(of: entry), difference.targetACL(of: entry), condition))
+            giving: difference.targetACL(of: entry), to: difference.path(of: entry), stat)
         planned.counts.acl = 1
         return planned
     }
@@ -232,15 +237,30 @@ package struct TreePlan: PlannedChange {
         let (tree, top) = (difference.currentTree, difference.path)
         let missing = range.lowerBound == 0 ? Array(tree.missingAncestors(of: top)) : []
         let acl = tree.aclForChild(of: top)
-        let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0, acl: acl))) }
-        var planned = PlannedWrite(
-            write: .transaction(
-                parents + transaction.adding(counterPairs, isLast: range.upperBound == stepCount)),
-            steps: range.count)
+        var all = missing.map { TransactionStep(.create(CreateOperation(path: $0, acl: acl))) }
+        for index in all.indices { all[index].copiesACL = true }
+        all += inheriting(transaction).adding(counterPairs, isLast: range.upperBound == stepCount)
+        var planned = PlannedWrite(write: .transaction(all), steps: range.count)
         planned.spared = change.rules.except + uncompared
         planned.counts.created = steps.count { $0.effect == .created }
         planned.counts.changed = steps.count { $0.effect == .changed }
         planned.counts.deleted = steps.count { $0.effect == .deleted }
         return planned
+    }
+
+    /// Lets the leader choose the ACLs of new open znodes in open folders. It may have protected a
+    /// folder since the trees were compared.
+    private func inheriting(_ steps: [TransactionStep]) -> [TransactionStep] {
+        if change.statesOpenACLs { return steps }
+        var last: (folder: ZnodePath, isOpen: Bool)?
+        return steps.map { step in
+            guard case .create(let create) = step.operation, create.acl.isOpen,
+                let folder = create.path.parent
+            else { return step }
+            if last?.folder != folder { last = (folder, difference.staysOpen(folder)) }
+            var step = step
+            step.copiesACL = last?.isOpen == true
+            return step
+        }
     }
 }

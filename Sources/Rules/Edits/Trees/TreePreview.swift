@@ -93,7 +93,7 @@ package struct TreePreview {
         }
         if [difference.currentTree, difference.targetTree].contains(where: {
             $0.acl(of: row.path)?.protects == true
-        }) {
+        }) || plan.change.pastACLs[row.path]?.protect == true {
             json.member("protected", true)
         }
         if row.isRecreated { json.member("recreated", true) }

@@ -138,12 +138,20 @@ import Testing
             await lone.send(.put, "/v1/acl/p/locked", locked, bob)
 
             let page = await lone.get("/v1/children/p?at=\(at)&include=stat,data", bob)
-            #expect(page.children == before.children)
+            func unmarked(_ children: [JSONObject]) -> [JSONObject] {
+                children.map { JSONObject($0.members.filter { $0.key != Array("protected".utf8) }) }
+            }
+            #expect(unmarked(page.children) == before.children)
+            #expect(
+                page.children.filter { $0["protected"] != nil }.map { $0["name"] } == [
+                    .text("locked")
+                ])
             #expect(page.children.count == names.count)
             #expect(page.stat == before.stat)
             #expect(page.headers["ETag"] == nil)
             #expect(
-                await lone.get("/v1/children/p?at=\(at)&include=stat").children == stats.children)
+                unmarked(await lone.get("/v1/children/p?at=\(at)&include=stat").children)
+                    == stats.children)
             // Whom the list of now does not let read gets all the same what is not data.
             let anybody = await lone.get("/v1/children/p?at=\(at)&include=data").children
             #expect(anybody[3]["code"] == .text("forbidden"))
@@ -154,7 +162,7 @@ import Testing
             let next = try #require(first.json["next"]?.text)
             let rest = await lone.get(
                 "/v1/children/p?at=\(at)&include=stat,data&limit=4&cursor=\(next)", bob)
-            #expect(first.children + rest.children == before.children)
+            #expect(unmarked(first.children + rest.children) == before.children)
             let root = await lone.get("/v1/children/?at=\(at)&include=stat")
             #expect(root.children.contains { $0["name"] == .text("p") })
         }
@@ -181,7 +189,7 @@ import Testing
         }
     }
 
-    @Test func `reading the past needs the permission of then and of now`() async throws {
+    @Test func `reading the past needs the permission of every ACL since`() async throws {
         try await LoneGateway.run { lone in
             let bob = [basic("bob:secret")]
             let locked =
@@ -196,7 +204,7 @@ import Testing
             let everybody =
                 #"[{"scheme":"world","id":"anyone","perms":["read","write","create","delete","admin"]}]"#
             #expect(await lone.send(.put, "/v1/acl/a", everybody, bob).status == 200)
-            #expect(await lone.get(read).status == 200)
+            #expect(await lone.get(read).status == 401)
             #expect(await lone.get("/v1/znodes/a?at=\(closed)").status == 401)
         }
     }

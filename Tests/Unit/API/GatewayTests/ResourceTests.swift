@@ -146,7 +146,7 @@ import ZnodeTree
             #expect(
                 await lone.send(.post, "/v1/reads", reads, admin).text.contains("base64") == false)
             let listed = await lone.get("/v1/children/aviary?include=data", admin)
-            #expect(listed.text.contains(#"{"name":"secret","code":"forbidden"}"#))
+            #expect(listed.text.contains(#"{"name":"secret","protected":true,"code":"forbidden"}"#))
         }
     }
 

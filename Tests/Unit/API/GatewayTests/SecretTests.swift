@@ -51,7 +51,8 @@ import ZnodeTree
                 .patch, "/v1/documents/app?acl=" + own, #"{"open":1}"#, [ann])
             #expect(same.status == 400)
             #expect(await !lone.get(events).text.contains("hunter2"))
-            let preview = await lone.send(.put, "/v1/documents/app?dryRun", "{}", [ann])
+            let preview = await lone.send(
+                .patch, "/v1/documents/app?dryRun", #"{"a":null,"b":null,"open":null}"#, [ann])
             #expect(
                 preview.json["results"]?.array?.map { $0["protected"] } == [
                     .bool(true), .bool(true), nil,

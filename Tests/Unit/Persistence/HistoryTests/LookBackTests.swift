@@ -21,6 +21,34 @@ import ZnodeTree
         try await expectEveryState(of: life)
     }
 
+    @Test(arguments: seeds)
+    func `every later ACL of a path is found`(seed: UInt64) async throws {
+        let life = try RandomLife(seed: seed, windowBytes: [1 << 20, 8_000, 1][Int(seed % 3)])
+        life.live(180)
+        let (tree, now) = (life.tree, life.now)
+        var protected = 0
+        for copy in life.copies {
+            let (zxid, paths) = (copy.lastApplied, copy.paths)
+            let (ofPaths, ofTree) = try await life.lookBack { reader throws(HistoryGone) in
+                var ofTree = GivenACLs()
+                _ = try reader.tree(
+                    "/", at: zxid, now: tree, through: now, onChange: { ofTree.add($0, at: $1) })
+                return (try reader.givenACLs(of: paths, after: zxid, present: tree), ofTree)
+            }
+            let later = life.all.filter { $0.zxid > zxid }.flatMap(\.changes)
+            for path in paths {
+                let given = later.filter {
+                    $0.path == path && [.created, .aclChanged].contains($0.kind)
+                }
+                let expected = Set(given.map(\.znode.acl).filter(\.protects))
+                #expect(Set(ofPaths.of(path, from: zxid.next)) == expected)
+                #expect(Set(ofTree.of(path, from: zxid.next)) == expected)
+                protected += expected.count
+            }
+        }
+        #expect(protected > 0)
+    }
+
     @Test func `an index that cannot be read is built again`() async throws {
         let life = try RandomLife(seed: 1, windowBytes: 1)
         life.live(180)
