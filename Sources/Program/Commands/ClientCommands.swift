@@ -36,7 +36,7 @@ package enum ClientCommands {
                 name: "Access",
                 subcommands: [
                     LoginCommand.self, proxy, WhoAmICommand.self, ContextCommand.self,
-                    AccessCommand.self,
+                    AccessCommand.self, ProtectCommand.self,
                     ClientsCommand.self, QuotaCommand.self,
                 ]),
             CommandGroup(

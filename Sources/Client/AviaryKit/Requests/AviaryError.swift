@@ -26,9 +26,12 @@ public struct AviaryError: Error, CustomStringConvertible {
     /// A JWT also expires during its issuer's outage, so this is no revocation.
     package private(set) var isOfExpiredToken: Bool = false
 
+    /// The protected parts of a subtree that the client may not read.
+    package private(set) var hiddenParts: [String] = []
+
     package var knownCode: KnownCode? { code.flatMap(KnownCode.init) }
 
-    var refusesCredentials: Bool { kind == .denied && knownCode != .certificate }
+    package var refusesCredentials: Bool { kind == .denied && knownCode != .certificate }
 
     static let cancelled: AviaryError = AviaryError(.unavailable, "the call was cancelled")
     static let sessionClosed: AviaryError = AviaryError(
@@ -75,6 +78,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
             outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
         response = answer
+        hiddenParts = problem.hiddenParts
         isOfExpiredToken = problem.check == "expired"
         // Every node would give these answers, and usually for longer than a call lasts.
         let isLasting = [.held, .tooManyKeys].contains(problem.knownCode)
@@ -92,10 +96,12 @@ package struct ProblemDocument: Decodable {
     package let check: String?
     let detail: String?
     let path: String?
+    let paths: [String]?
     let outcome: String?
     let retryable: Bool?
 
     package var knownCode: KnownCode? { KnownCode(rawValue: code) }
+    package var hiddenParts: [String] { knownCode == .forbidden ? paths ?? [] : [] }
     package var text: String { detail ?? "" }
 }
 

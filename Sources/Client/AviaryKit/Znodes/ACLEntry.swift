@@ -6,7 +6,7 @@ public struct ACLEntry: Encodable, Equatable, Sendable {
         case read, write, create, delete, admin
     }
 
-    /// `world`, `ip`, `x509`, `digest`, `sasl`, or `auth` for the client's own identities.
+    /// `world`, `ip`, `x509`, `digest`, `sasl`, `right`, or `auth` for the client's own identities.
     public let scheme: String
     public let id: String
     public let perms: [Permission]

@@ -139,15 +139,3 @@ extension AviaryError {
     /// Whether a node has refused a write, and changed nothing, because its preview is out of date.
     var isOfChangedDifference: Bool { knownCode == .preconditionFailed && outcome == .notApplied }
 }
-
-/// Warns of the protected znodes among the deletions of a preview.
-func warn(ofProtected deletions: [JSONValue]) {
-    let paths = deletions.filter { $0["protected"] == .bool(true) }.map { $0[cell: "path"] }
-    guard let first = paths.first else { return }
-    let others = paths.count > 1 ? " and \(paths.count - 1) more" : ""
-    printNotice(
-        """
-        warning: this deletes the protected znode \(first)\(others). If you move its value, check \
-        the ACL of the new znode.
-        """)
-}

@@ -10,7 +10,8 @@ struct ForgetCommand: ClientCommand {
         discussion: """
             For a secret that was stored by mistake. Replace or delete it first, because present \
             values stay. The earlier values can then no longer be read, undone or rolled back to. \
-            Their bytes stay in files and backups until these expire.
+            Their bytes stay in files and backups until these expire. If values were moved, the \
+            other path is covered too.
 
               aviary rm /app/password
               aviary forget /app/password
@@ -25,24 +26,27 @@ struct ForgetCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let hasPast = try await Self.hasHistory(path.path, client)
         let warning = hasPast ? nil : try await warningOfUnknownPath(client)
-        let places = hasPast ? try await client.placesOfMoves(of: path.path) : []
-        if !places.isEmpty {
-            printNotice(
-                "warning: values were moved between \(path.path) and \(shortList(places.map { "\($0)" })). They stay readable there until you forget that too"
-            )
-        }
+        let places = hasPast ? try await client.allPlacesOfMoves(of: path.path) : []
         var change = ConfirmedChange(
-            name: "it", question: "Forget them?", approval: .tag, request: request
+            name: "it", question: "Forget them?", approval: .tag,
+            request: { Self.request(for: path.path, dryRun: $0) }
         ) {
             preview, asJSON in
             if let warning, preview["exists"] != .bool(true) {
                 printNotice("warning: \(warning)")
             }
-            if asJSON { return true }
+            let moves = places.map {
+                "It covers \($0) too, because values were moved between the two."
+            }
+            if asJSON {
+                moves.forEach { printNotice($0) }
+                return true
+            }
             output(
                 line:
                     "This withdraws all earlier values at and below \(path.path). It cannot be undone."
             )
+            moves.forEach { output(line: $0) }
             output(
                 line: preview["exists"] == .bool(true)
                     ? "The present values stay readable, so replace or delete a secret first."
@@ -59,12 +63,19 @@ struct ForgetCommand: ClientCommand {
         }
         let flags = ConfirmedChange.Flags(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
         guard let done = try await change.confirmAndApply(flags, client)?.json() else { return }
+        var unconfirmed = done[all: "unconfirmed"]
+        for place in places {
+            let preview = try await client.send(Self.request(for: place, dryRun: true).repeatable())
+            let write = Self.request(for: place, dryRun: false).with(
+                header: "If-Match", preview.tag)
+            unconfirmed += try await client.send(write.fenced()).json()[all: "unconfirmed"]
+        }
         if format.json {
             output(json: done)
         } else {
             output(line: "Forgotten as \(done[cell: "zxid"]).")
         }
-        for id in done[all: "unconfirmed"].compactMap(\.integer) {
+        for id in Set(unconfirmed.compactMap(\.integer)).sorted() {
             printNotice(
                 """
                 warning: member \(id) has not confirmed it. If it is stopped, it obeys from its start. \
@@ -97,9 +108,9 @@ struct ForgetCommand: ClientCommand {
         return start + " A slash inside a key is written %2F."
     }
 
-    private func request(dryRun: Bool) -> Request {
+    private static func request(for path: ZnodePath, dryRun: Bool) -> Request {
         Request(.POST, "/v1/forget").with { json in
-            json.member("path", path.path)
+            json.member("path", path)
             json.member("dryRun", dryRun)
         }
     }

@@ -47,8 +47,11 @@ struct RollbackCommand: WritingCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        if let done = try await rollBack(client) {
+        do {
+            guard let done = try await rollBack(client) else { return }
             show(change: try done.json(), asJSON: format.json)
+        } catch {
+            throw error.advisingExcept(below: path.path)
         }
     }
 

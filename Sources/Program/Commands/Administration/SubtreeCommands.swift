@@ -23,7 +23,6 @@ func show(
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
     let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
     let changesAnything = changesAnything(difference, withACLs: changesACLs)
-    defer { warn(ofProtected: difference[all: "delete"]) }
     if isQuiet { return changesAnything }
     let hasKeys = kinds.contains { difference[all: $0].contains { $0["onlyNote"] == nil } }
     for kind in kinds {
@@ -230,7 +229,7 @@ struct ImportCommand: WritingCommand {
                 .conflict, code: error.code,
                 "nothing was changed: \(Self.describe(inUse: error)) Leave them out with --except, name one as the path, or confirm it at a terminal",
                 outcome: error.outcome)
-        default: advice(for: error).map(error.adding) ?? error
+        default: advice(for: error).map(error.adding) ?? error.advisingExcept(below: path.path)
         }
     }
 

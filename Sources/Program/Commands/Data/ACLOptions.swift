@@ -11,7 +11,8 @@ struct ACLOptions: ParsableArguments {
             "An entry of a new znode's ACL; repeat it for more. The default is the parent's ACL.",
             discussion: """
                 The permissions are letters: create, delete, read, write, admin. auth::cdrwa gives all \
-                of them to your --user or --cert, and x509:CN=web:r lets one certificate read.
+                of them to your --user or --cert, and x509:CN=web:r lets one certificate read. For secrets, \
+                `aviary protect` is simpler.
                 """, valueName: "scheme:id:permissions"),
         transform: Self.entry)
     private var stated: [ACLEntry] = []
@@ -46,26 +47,12 @@ extension ACLOptions {
     /// Warns if a new znode is less protected than its ACL suggests.
     func warnOfFolder(ofNew path: ZnodePath, _ client: EnsembleClient) async {
         guard !stated.isEmpty, let folder = path.parent, folder != .root,
-            await Self.permissionsOfAll(at: folder, client)?.contains("delete") == true
+            await client.aclIfReadable(of: folder)?.contains(where: {
+                $0.scheme == "world" && $0.perms.contains(.delete)
+            }) == true
         else { return }
         printNotice(
-            "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place, and other readers lose the folder's whole document. Create a folder with --acl first"
+            "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place. Keep secrets in a folder from `aviary protect`"
         )
-    }
-
-    /// Nil if the ACL cannot be read, which must not fail a write that has worked.
-    private static func permissionsOfAll(at folder: ZnodePath, _ client: EnsembleClient) async
-        -> [String]?
-    {
-        do {
-            let acl = try await client.send(
-                Request(.GET, "/v1/acl", folder, ["consistency": "linearizable"]),
-                within: .milliseconds(500)
-            ).json()
-            return acl.array?.filter { $0[cell: "scheme"] == "world" }.flatMap { $0[all: "perms"] }
-                .compactMap(\.string)
-        } catch {
-            return nil
-        }
     }
 }

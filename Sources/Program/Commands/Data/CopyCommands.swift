@@ -8,7 +8,8 @@ struct CopyOptions: ParsableArguments {
     @Argument(help: "The znode, or the top of the subtree.") var path: WrittenPath
     @Argument(help: "Its whole new path, which must not exist. Missing parents are created.")
     var newPath: WrittenPath
-    @Option(help: "In a protected folder: keep open ACLs, or inherit the protection.")
+    @Option(
+        help: "Keep open ACLs, also in a protected or public folder, or inherit the protection.")
     var acl: ImportCommand.OpenACL?
     /// People type it, as for files. The children always come along.
     @Flag(name: .shortAndLong, help: .hidden) var recursive: Bool = false
@@ -24,7 +25,10 @@ struct CopyOptions: ParsableArguments {
         do {
             done = try await client.send(request.fenced().once())
         } catch  where error.knownCode == .openACL {
-            throw error.adding(advice: "The options are --acl inherit and --acl keep.")
+            let isPublic = error.description.contains("would become public")
+            throw error.adding(
+                advice: isPublic
+                    ? "The option is --acl keep." : "The options are --acl inherit and --acl keep.")
         }
         let skipped = done.status == 204 ? [] : try done.json()[all: "skipped"].compactMap(\.string)
         if !skipped.isEmpty { printNotice("ephemerals are not copied: \(shortList(skipped))") }
@@ -36,7 +40,8 @@ struct CopyCommand: WritingCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "cp", abstract: "Copy a znode and all below it, in one transaction.",
         discussion: """
-            The copy has the same types and ACLs. Ephemerals are left out.
+            The copy has the same types and ACLs, so a copied secret needs the right of its source until \
+            you `aviary protect` it. Ephemerals are left out.
 
               aviary cp /prod/config /staging/config
             """)

@@ -135,6 +135,8 @@ struct TreeCommand: ClientCommand {
 
     @Argument(help: "The top of the subtree.") var path = PathArgument.root
     @Option(name: .shortAndLong, help: "How many levels to show.") var depth: Int?
+    @Flag(help: "Also show the values that an ACL hides from some clients.") var showProtected:
+        Bool = false
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -147,7 +149,10 @@ struct TreeCommand: ClientCommand {
         let (top, zxid) = (try first.json(), freshness.needsQuorum ? first.zxid : nil)
         var lines = Lines()
         defer { lines.flush() }
-        lines.add(line(of: top, at: path.path, label: "\(path.path)", in: FolderView(nil)))
+        lines.add(
+            line(
+                of: await markingProtection(of: top, client), at: path.path, label: "\(path.path)",
+                in: FolderView(nil)))
         var levels: [Level] = []
         var opening = startReading(top, at: path.path, level: 0, since: zxid, client).map {
             (path.path, top, $0)
@@ -180,6 +185,26 @@ struct TreeCommand: ClientCommand {
             lines.add(line(of: child, at: level.path(of: child), label: label, in: level.view))
             levels.append(level)
         }
+    }
+
+    /// Lists mark protected children, but the read of a single znode does not tell.
+    private func markingProtection(of top: JSONValue, _ client: EnsembleClient) async -> JSONValue {
+        guard !showProtected, top.hasOwnValue, case .object(var object) = top else { return top }
+        let request = freshness.read("/v1/documents", path.path).with(
+            parameter: "protected", "omit")
+        do {
+            if try await client.send(request).header("Aviary-Protected") == nil { return top }
+        } catch {
+            // The system's znodes, and subtrees that are too large for a document.
+            let acl = await client.aclIfReadable(of: path.path) ?? []
+            if freshness.at == nil,
+                acl.contains(where: { $0.scheme == "world" && $0.perms.contains(.read) })
+            {
+                return top
+            }
+        }
+        object.members.append(.init(key: Array("protected".utf8), value: .bool(true)))
+        return .object(object)
     }
 
     private typealias Reading = Task<([JSONValue], AviaryError?), Never>
@@ -240,22 +265,25 @@ struct TreeCommand: ClientCommand {
         of znode: JSONValue, at path: @autoclosure () -> ZnodePath, label: String,
         in view: FolderView
     ) -> [UInt8] {
+        let isProtected = znode["protected"] == .bool(true)
+        let isMasked = isProtected && !showProtected && znode.hasOwnValue
         if format.json, case .object(var object) = znode {
+            let dropped = ["name", "path"] + (isMasked ? ["text", "base64"] : [])
             object.members.removeAll {
-                ["name", "path"].contains(String(decoding: $0.key, as: UTF8.self))
+                dropped.contains(String(decoding: $0.key, as: UTF8.self))
             }
             object.members.insert(
                 .init(key: Array("path".utf8), value: .string(path().bytes)), at: 0)
             return JSONValue.object(object).encoded
         }
-        let value = view.value(of: znode)
+        let value = isMasked ? "" : view.value(of: znode)
         let shown =
             value.utf8.count > 60 && value.dropFirst(60).first != nil
             ? value.prefix(59) + "…" : value
         let mode = znode["stat"]?[cell: "mode"] ?? ""
         let line =
             label + (value.isEmpty ? "" : " = " + shown)
-            + (mode == "persistent" ? "" : "  (\(mode))")
+            + (mode == "persistent" ? "" : "  (\(mode))") + (isProtected ? "  (protected)" : "")
         return Array(line.utf8)
     }
 }

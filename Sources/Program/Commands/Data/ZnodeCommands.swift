@@ -22,6 +22,8 @@ struct GetCommand: ClientCommand {
     @Flag(help: "Print exactly the value's bytes, without a newline. A terminal gets escapes.")
     var raw = false
     @Flag(help: "Print versions, times and sizes instead of the value.") var stat = false
+    @Flag(help: "With -r: leave the protected parts out, also those that you may read.")
+    var omitProtected: Bool = false
     @OptionGroup var document: DocumentOptions
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup var format: FormatOptions
@@ -33,12 +35,21 @@ struct GetCommand: ClientCommand {
         if document.isWanted, raw || stat {
             throw ValidationError("--raw and --stat are for one znode.")
         }
+        if omitProtected, !document.isWanted { throw ValidationError("--omit-protected needs -r.") }
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
-            let answer = try await client.send(
-                freshness.read("/v1/documents", path.path, values: try document.view(connection)))
+            let request = freshness.read(
+                "/v1/documents", path.path, values: try document.view(connection))
+            let answer: Answer
+            do {
+                answer = try await client.send(
+                    omitProtected ? request.with(parameter: "protected", "omit") : request)
+            } catch  where !omitProtected && error.hiddenParts.contains(where: { $0 != path.text })
+            {
+                throw error.adding(advice: "--omit-protected prints the rest.")
+            }
             return output(try document.text(of: Document(answer), isCompact: format.json) + [0x0A])
         }
         let znode = try await client.send(freshness.read("/v1/znodes", path.path)).json()
@@ -154,6 +165,9 @@ struct RemoveCommand: WritingCommand {
         ).fenced()
         let count =
             recursive && !format.json && isatty(STDOUT_FILENO) == 1 ? await count(client) : nil
+        let isTopOfProtection = await client.aclIfReadable(of: path.path)?.contains {
+            $0.right?.path == path.path
+        }
         let progress = ProgressBar("deleting")
         var zxid: String?
         do {
@@ -161,6 +175,11 @@ struct RemoveCommand: WritingCommand {
             zxid = try await client.send(size.inSteps ? request.withLongTimeout() : request.once())
                 .zxid
         } catch  where force && error.kind == .notFound {}
+        if isTopOfProtection == true, zxid != nil {
+            printNotice(
+                "the protection of \(path.path) has ended. Run `aviary protect` again before you store a secret there"
+            )
+        }
         if let count, let zxid {
             let way =
                 size.inSteps

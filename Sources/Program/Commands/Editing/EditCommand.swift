@@ -23,8 +23,12 @@ struct EditCommand: WritingCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let base = try await client.document(at: path.path)
-        let isValue = try await isValue(base, client)
+        let (base, hidden) = try await client.readableDocument(at: path.path)
+        if !hidden.isEmpty {
+            printNotice(
+                "protected parts are left out, because you may not read \(shortList(hidden))")
+        }
+        let isValue = hidden.isEmpty ? try await isValue(base, client) : false
         let text = isValue ? base.value ?? [] : Array((YAMLWriter().text(of: base) + "\n").utf8)
         guard String(validating: text, as: UTF8.self) != nil else {
             throw AviaryError(
@@ -43,7 +47,8 @@ struct EditCommand: WritingCommand {
                 }
                 return isValue
                     ? try await saveValue(in: file, replacing: text, client)
-                    : try await saveDocument(in: file, shown: text, base: base, client)
+                    : try await saveDocument(
+                        in: file, shown: text, base: base, omitsParts: !hidden.isEmpty, client)
             } catch {
                 isKept =
                     FileManager.default.contents(atPath: file.path).map { !$0.elementsEqual(text) }
@@ -117,7 +122,8 @@ struct EditCommand: WritingCommand {
     }
 
     private func saveDocument(
-        in file: EditedFile, shown: [UInt8], base: Document, _ client: EnsembleClient
+        in file: EditedFile, shown: [UInt8], base: Document, omitsParts: Bool,
+        _ client: EnsembleClient
     ) async throws(AviaryError) {
         let source = Source(
             source: file.path, format: .yaml, document: nil, keepCase: false, layer: .only)
@@ -142,12 +148,11 @@ struct EditCommand: WritingCommand {
         // The plan fails if one of its keys changes after the dry run. Earlier changes are found here.
         let planned = try await client.send(request.with(parameter: "dryRun", "true").repeatable())
         let conflicts = difference.conflicts(
-            base: base, present: try await client.document(at: path.path))
+            base: base, present: try await client.document(at: path.path, omitsParts: omitsParts))
         guard conflicts.isEmpty else {
             throw conflict(of: conflicts.map { $0.label(below: path.path) })
         }
         let shownChanges = Preview(answer: try planned.json(), options: preview)
-        try shownChanges.refuseExposure(mayHaveNewValue: true)
         guard retype || shownChanges.retypedKeys.isEmpty else {
             throw AviaryError(
                 .conflict, code: Self.retypeCode,
@@ -160,16 +165,5 @@ struct EditCommand: WritingCommand {
         show(
             edit: try await client.send(request.with(header: "If-Match", tag).fenced().once()),
             asJSON: false)
-    }
-}
-
-extension EnsembleClient {
-    /// The present state of a subtree, with its types.
-    func document(at path: ZnodePath) async throws(AviaryError) -> Document {
-        try Document(
-            await send(
-                Request(
-                    .GET, "/v1/documents", path, ["consistency": "linearizable", "values": "exact"])
-            ))
     }
 }

@@ -5,12 +5,20 @@ import Jute
 /// `aviary diff` of two subtrees. It only reads.
 enum SubtreeComparison {
     /// The rows that the dry run of a document would have, if `first` got the values of `second`.
+    /// If the client may not read a protected part, all such parts are left out on both sides.
     static func rows(from first: ZnodePath, to second: ZnodePath, _ client: EnsembleClient)
-        async throws(AviaryError) -> JSONValue
+        async throws(AviaryError) -> (rows: JSONValue, hidden: [String])
     {
-        let changes = DocumentDifference(
-            from: try await client.document(at: first), to: try await client.document(at: second)
-        ).changesOfValues
+        var (old, hidden) = try await client.readableDocument(at: first)
+        let new = try await client.readableDocument(at: second)
+        var rest = new.document
+        if hidden.isEmpty, !new.hidden.isEmpty {
+            old = try await client.document(at: first, omitsParts: true)
+        } else if !hidden.isEmpty, new.hidden.isEmpty {
+            rest = try await client.document(at: second, omitsParts: true)
+        }
+        hidden += new.hidden
+        let changes = DocumentDifference(from: old, to: rest).changesOfValues
         let open = try await openPaths(
             among: changes.flatMap { [$0.path(below: first), $0.path(below: second)] }, client)
         let text = JSONWriter.object { json in
@@ -33,7 +41,7 @@ enum SubtreeComparison {
                 }
             }
         }
-        return try Answer(body: text).json()
+        return (try Answer(body: text).json(), hidden)
     }
 
     /// The znodes that exist, and whose values no ACL hides from any client.

@@ -1,5 +1,7 @@
 package import AviaryKit
 import Foundation
+import Jute
+import Text
 
 extension AviaryError.Kind {
     /// The numbers are high, so that they rarely collide with the status of a command that runs
@@ -49,6 +51,14 @@ extension AviaryError {
     /// The same failure, with one more line.
     func adding(advice: String) -> AviaryError {
         AviaryError(kind, code: code, "\(description)\n\(advice)", outcome: outcome)
+    }
+
+    /// For a rollback or an import that a hidden part of its subtree has stopped.
+    func advisingExcept(below top: ZnodePath) -> AviaryError {
+        let parts = hiddenParts.filter { ZnodePath($0) != top }
+        if parts.isEmpty { return self }
+        let options = parts.map { "--except " + $0.quotedForShell }.joined(separator: " ")
+        return adding(advice: "To change the rest, add \(options)")
     }
 
     /// Prints this failure, and ends the program.

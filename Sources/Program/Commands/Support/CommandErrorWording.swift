@@ -24,6 +24,8 @@ struct CommandErrorWording: ErrorWording {
                     ? ""
                     : " The administrator's token is in the file admin-token, in the node's data directory.")
                 + " For an ACL with passwords, use --user."
+        case _ where !problem.hiddenParts.isEmpty:
+            "\(problem.text) Hidden: \(shortList(problem.hiddenParts.map { oneLine(Array($0.utf8)) }))."
         default: problem.text
         }
     }

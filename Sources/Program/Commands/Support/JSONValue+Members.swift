@@ -13,6 +13,9 @@ extension JSONValue {
         return nil
     }
 
+    /// Whether a znode's value is neither empty nor a note.
+    var hasOwnValue: Bool { znodeValue.map { !$0.isEmpty && DocumentNote($0) == nil } == true }
+
     /// The value as JSON, on one line.
     var encoded: [UInt8] {
         var json = JSONWriter()

@@ -25,7 +25,7 @@ struct PublicCommand: AdministrativeCommand {
                 within: .seconds(1))
             if document.header("Aviary-Protected") != nil {
                 printNotice(
-                    "warning: \(path.path) has protected znodes, so strangers cannot read it as a document. Its open znodes are public"
+                    "warning: \(path.path) has protected znodes, so strangers can read its document only with ?protected=omit. Its open znodes are public"
                 )
             }
         } catch {

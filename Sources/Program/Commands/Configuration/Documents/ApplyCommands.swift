@@ -95,7 +95,7 @@ struct SourceOptions: ParsableArguments {
 
     private func currentDocument(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         do {
-            return try await client.document(at: path.path)
+            return try await client.readableDocument(at: path.path).document
         } catch  where error.knownCode == .noNode {
             return Document(children: [])
         }
@@ -111,7 +111,8 @@ struct DiffCommand: ClientCommand {
             with --prune. This needs the same rights as `apply`.
 
             A source that begins with a slash, and is no file or folder here, is a second subtree. \
-            Then all differences count, and reading is enough.
+            Then all differences count, and reading is enough. If only the parts that you may not read \
+            can differ, the exit status is 77.
 
               aviary diff /app app.yaml --prune
               aviary diff /prod/config /staging/config
@@ -122,20 +123,27 @@ struct DiffCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let other = try await otherSubtree(client)
-        let rows =
-            if let other {
+        let (rows, hidden) =
+            if let other = try await otherSubtree(client) {
                 try await SubtreeComparison.rows(from: source.path.path, to: other, client)
             } else {
-                try await source.makeChange(client, approval: .none).preview(client).json()
+                (
+                    try await source.makeChange(client, approval: .none).preview(client).json(),
+                    [String]()
+                )
             }
         let preview = Preview(answer: rows, options: source.preview)
         if format.json {
             output(json: preview.json)
         } else {
-            preview.show(warnsOfDeletions: other == nil)
+            preview.show()
+        }
+        if !hidden.isEmpty {
+            printNotice(
+                "protected parts are not compared, because you may not read \(shortList(hidden))")
         }
         if !preview.isEmpty { Foundation.exit(1) }
+        if !hidden.isEmpty { Foundation.exit(AviaryError.Kind.denied.exitStatus) }
     }
 
     /// Nil if the source is on this machine.
@@ -170,7 +178,7 @@ struct ApplyCommand: WritingCommand {
             Shows what differs, and asks. If other clients change that difference in between, it shows \
             what is new, and asks again. With --yes, nothing is written then, and the exit status is \
             65. The same holds for a change of a key's type, unless you add --retype. Without --prune, no \
-            znode is deleted.
+            znode is deleted. A protected part that the source lacks always stays.
 
               aviary apply /app app.yaml
               aviary apply /prod base.yaml prod.yaml    # objects merge, all else replaces
@@ -194,7 +202,6 @@ struct ApplyCommand: WritingCommand {
             [isAllowed = retype, yes, options = source.preview, top = source.path.path] answer
                 async throws(AviaryError) in
             let preview = Preview(answer: answer, options: options)
-            try preview.refuseExposure(mayHaveNewValue: false)
             let used = try await (preview.emptiedQueues + preview.rewoundCounters(client)).filter {
                 $0 != top
             }

@@ -121,7 +121,7 @@ struct DocumentFeed: Sendable {
                     document: try Document(answer), zxid: answer.zxid ?? "",
                     ensemble: cache == nil ? nil : await EnsembleName.fetch(node)))
         } catch {
-            return error.kind == .denied && error.knownCode != .certificate
+            return error.refusesCredentials
                 ? .failure(error) : .success(nil)
         }
     }

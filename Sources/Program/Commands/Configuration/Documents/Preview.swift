@@ -18,27 +18,6 @@ struct Preview {
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
-    /// Refuses to rename a protected key in an open folder, which would show its value to all.
-    ///
-    /// - Parameter mayHaveNewValue: Whether any new open key counts, and not only one with the same value.
-    /// - Throws: The refusal.
-    func refuseExposure(mayHaveNewValue: Bool) throws(AviaryError) {
-        let secrets = deletions.filter { $0["protected"] == .bool(true) && $0["old"] != .text("") }
-        guard let secret = secrets.first else { return }
-        let exposed = answer[all: "results"].first { row in
-            guard row["protected"] != .bool(true), let new = row["new"], new != .text("") else {
-                return false
-            }
-            return mayHaveNewValue && row[cell: "op"] == "create"
-                || secrets.contains { $0["old"] == new }
-        }
-        guard let exposed else { return }
-        throw AviaryError(
-            .conflict,
-            "nothing was changed: this deletes the protected \(secret.previewLabel), and \(exposed.previewLabel) would be open to all. Rename a secret with `aviary mv`, which keeps its ACL. Otherwise delete it first"
-        )
-    }
-
     /// The folders that lose sequential children.
     var emptiedQueues: [ZnodePath] {
         let paths = deletions.map { ZnodePath($0["path"]?.string ?? "/") }
@@ -105,15 +84,15 @@ struct Preview {
                 }))
     }
 
-    func show(warnsOfDeletions: Bool = true) {
+    func show() {
         Self.show(
             answer[all: "results"], namesOnly: options.namesOnly,
             showProtected: options.showProtected, acl: "its earlier ACL")
         for path in answer[all: "kept"] {
-            printNotice("\(path.string ?? "") is ephemeral, so it stays")
+            let reason = answer[all: "keptProtected"].contains(path) ? "protected" : "ephemeral"
+            printNotice("\(path.string ?? "") is \(reason), so it stays")
         }
         showSkipped()
-        if warnsOfDeletions { warn(ofProtected: deletions) }
     }
 
     private func showSkipped() {
@@ -248,9 +227,9 @@ extension ConfirmedChange {
         } show: { answer, asJSON in
             let preview = Preview(answer: answer, options: options)
             if !asJSON {
-                preview.isEmpty ? output(line: "There is nothing to change.") : preview.show()
+                if preview.isEmpty { output(line: "There is nothing to change.") }
+                preview.show()
             }
-            if asJSON { warn(ofProtected: preview.deletions) }
             return !preview.isEmpty
         } printed: {
             Preview(answer: $0, options: options).json
