@@ -30,7 +30,7 @@ function lockOutWarning(old, wanted) {
 
 /** @param {Entry[]} old @param {Entry[]} wanted */
 const documentWarning = (old, wanted) => !protects(old) && protects(wanted) && h('p.notice.warning',
-  'Clients that this ACL does not name lose every document that contains this znode. Their programs stop following changes, and cannot start again. Keep secrets in a subtree of their own.')
+  'A program that this ACL does not name can no longer read a document that contains this znode. Give it access first, or it stops following changes, and cannot start again.')
 
 /** @param {string} path @param {{ json: Entry[], tag: string }} present */
 export function editACL(path, present) {

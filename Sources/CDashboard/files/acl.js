@@ -9,7 +9,7 @@ export const permissions = ['read', 'write', 'create', 'delete', 'admin']
 
 /** An example of an identity, for each scheme. */
 const examples = new Map([
-  ['world', 'anyone'], ['digest', 'alice'], ['ip', '10.0.0.0/8'], ['x509', 'CN=billing'], ['sasl', 'alice@EXAMPLE.COM'], ['auth', 'empty: yourself'],
+  ['world', 'anyone'], ['right', 'read:/app/secrets'], ['digest', 'alice'], ['ip', '10.0.0.0/8'], ['x509', 'CN=billing'], ['sasl', 'alice@EXAMPLE.COM'], ['auth', 'empty: yourself'],
 ])
 
 /**
@@ -58,7 +58,7 @@ export function aclFields(acl, onChange = () => {}) {
   acl.forEach(add)
   return {
     content: [
-      h('p', 'An ACL protects only this znode, not its children. The scheme digest takes a user and a password, of which only the hash is sent.'),
+      h('p', 'An ACL protects only this znode, not its children; aviary protect does a whole subtree. The scheme digest takes a user and a password, of which only the hash is sent.'),
       entries, button('Add an entry', () => { add({ scheme: 'ip', id: '', perms: ['read'] }); onChange() }),
     ],
     read: () => [...entries.children].map(({ elements }) => {

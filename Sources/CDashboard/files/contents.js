@@ -26,6 +26,10 @@ const emptyNote = path => path !== '/' ? 'There are no znodes of clients here.' 
   ...hasRole('write', path) ? [' To begin, click “New znode”, or run ', h('code', 'aviary set /greeting hello')] : [],
 ]
 
+/** @param {{ message: string, problem?: { paths?: string[] } }} refusal That of the whole document. */
+const hiddenNote = ({ message, problem }) =>
+  [`${message} Protected parts are left out: `, ...(problem?.paths ?? []).flatMap((path, index) => [index ? ', ' : '', pathLink(path)])]
+
 /** @param {string} path @param {string} reason @param {Options} options @returns {Promise<Contents>} */
 async function listChildren(path, reason, options) {
   const { json } = await request('children' + escapePath(path), { ...options, query: { include: 'stat', limit: mostChildren } })
@@ -75,14 +79,18 @@ export function contentsView(path, signal) {
     if (isOfSystem(path)) return listing('This folder belongs to the system.')
     if (!isLarge && children <= mostMembers) {
       const known = contents
-      const answer = await readTexts(path, { signal, headers: { ...headers, 'If-None-Match': known.tag } })
+      const readView = (/** @type {boolean} */ omitsParts) => readTexts(path, { signal, omitsParts, headers: { ...headers, 'If-None-Match': known.tag } })
         .catch(error => [403, 413].includes(error.status) ? error : Promise.reject(error))
-      if (answer.status === 304) return { ...known, members: await withProtection(known.members, answer, { signal, headers }) }
+      const whole = await readView(false)
+      const omitsParts = whole.status === 403
+      const answer = omitsParts ? await readView(true) : whole
+      const note = omitsParts ? hiddenNote(whole) : ''
+      if (answer.status === 304) return { ...known, note: note || (known.members.length ? '' : emptyNote(path)), members: await withProtection(known.members, answer, { signal, headers }) }
       if (answer.status === 403) return listing('An ACL hides a part of this folder.')
       // The tag of a document with noted types ends with x.
-      const exact = answer.tag?.endsWith('x"') ? await readDocument(path, { signal, headers }) : null
+      const exact = answer.tag?.endsWith('x"') ? await readDocument(path, { signal, headers, omitsParts }) : null
       const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path, exact?.json)
-      if (members && members.length <= mostMembers) return { members: await withProtection(members, answer, { signal, headers }), tag: answer.tag, note: members.length ? '' : emptyNote(path) }
+      if (members && members.length <= mostMembers) return { members: await withProtection(members, answer, { signal, headers }), tag: answer.tag, note: note || (members.length ? '' : emptyNote(path)) }
       isLarge = true
     }
     return listing('This folder is too large to show as a document.')
@@ -133,8 +141,8 @@ export function contentsView(path, signal) {
 }
 
 /** @param {Member} member */
-const nameCell = ({ path, name, level, isFolder }) =>
-  h('div.key', h('span.indent', '  '.repeat(Math.min(level, 8))), pathLink(path, name + (isFolder ? '/' : '')))
+const nameCell = ({ path, name, level, isFolder, isProtected }) =>
+  h('div.key', h('span.indent', '  '.repeat(Math.min(level, 8))), pathLink(path, name + (isFolder ? '/' : '')), isFolder && isProtected && [' ', h('span.tag', 'protected')])
 
 /** @param {Member} member @param {() => Promise<void>} edit */
 function valueCell({ path, value, type, note }, edit) {

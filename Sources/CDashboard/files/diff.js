@@ -54,28 +54,22 @@ export function difference(old, now, mostShownLines = 2000) {
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
 }
 
-/** Warns of the protected znodes among the deletions of a dry run. */
-export function protectionWarning(deletions) {
-  const [first, ...others] = deletions.filter(each => each.protected)
-  return first && h('p.notice.warning', `This deletes the protected znode ${first.path}${others.length ? ` and ${others.length} more` : ''}. A new znode with the same value does not get its ACL.`)
-}
-
 export const stepsWarning = () => h('p.notice.warning', 'This is too large for one transaction. It can go in steps, but clients then see the states in between.')
 
 /** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
-export function editList({ results, kept = [], skipped = [] }) {
+export function editList({ results, kept = [], keptProtected = [], skipped = [] }) {
   if (!results.length) return empty('Nothing differs.')
   const valueOf = value => value ? valueOfLeaf(value) : null
   const isOnlyNote = edit => edit.op === 'set' && edit.notes && !edit.old && !edit.new
   const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
   return h('div.edits',
-    protectionWarning(results),
     results.filter(edit => results.length === 1 || !isOnlyNote(edit)).toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
       h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.label ?? edit.path)), edit.types && h('span.tag.warning', typeChange(edit))),
       Boolean(edit.old || edit.new) && edit.old !== edit.new && maskedIfProtected(edit, difference(valueOf(edit.old), valueOf(edit.new), 200)),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
-    kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`),
+    kept.length > keptProtected.length && h('p.muted', `${plural(kept.length - keptProtected.length, 'ephemeral')} will stay.`),
+    keptProtected.length > 0 && h('p.muted', `${plural(keptProtected.length, 'protected part')} will stay.`),
     skipped.length > 0 && h('p.notice.warning', 'Ephemerals belong to their sessions, so only their clients can bring these back:'),
     skipped.slice(0, mostShownEdits).map(path => h('div.change', h('span.tag.warning', 'skip'), h('span.path', revealLine(path)))),
     skipped.length > mostShownEdits && h('p.muted', `and ${plural(skipped.length - mostShownEdits, 'other ephemeral')}`))

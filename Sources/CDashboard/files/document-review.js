@@ -10,11 +10,13 @@ const mostAttempts = 5
 const mostNamedKeys = 10
 
 /**
- * The document as JSON; empty if its znode is missing.
+ * The document as JSON; empty if its znode is missing. If the user may not read a protected part, all are left out.
  * @param {string} path
  * @returns {Promise<string>}
  */
-export const readOrEmpty = path => readDocument(path).then(({ text }) => text, error => error.code === 'no-node' ? '' : Promise.reject(error))
+export const readOrEmpty = path => readDocument(path)
+  .catch(error => error.status === 403 ? readDocument(path, { omitsParts: true }) : Promise.reject(error))
+  .then(({ text }) => text, error => error.code === 'no-node' ? '' : Promise.reject(error))
 
 /** @param {string} path @param {string} seen @param {string} edited */
 async function plan(path, seen, edited) {

@@ -28,14 +28,20 @@ const values = 'exact'
 /** @param {string} path */
 export const documentURL = path => `/v1/${resource(path)}`
 
-/** @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options */
-export const readDocument = (path, options = {}) => request(resource(path), { ...options, query: { values } })
+/** @typedef {{ signal?: AbortSignal, headers?: object, omitsParts?: boolean }} Options */
+
+/** @param {string} path @param {string} view @param {Options} options */
+const read = (path, view, { omitsParts, ...options }) =>
+  request(resource(path), { ...options, query: { values: view, protected: omitsParts ? 'omit' : false } })
+
+/** @param {string} path @param {Options} options */
+export const readDocument = (path, options = {}) => read(path, values, options)
 
 /**
  * The document with each znode's text, for `membersOf`.
- * @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options
+ * @param {string} path @param {Options} options
  */
-export const readTexts = (path, options = {}) => request(resource(path), { ...options, query: { values: 'text' } })
+export const readTexts = (path, options = {}) => read(path, 'text', options)
 
 /**
  * The name of a member's znode. A node escapes names that a znode cannot have.

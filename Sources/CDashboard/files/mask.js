@@ -21,3 +21,19 @@ export function maskedIfProtected(subject, view) {
   place.append(maskButton(subject.path, () => place.replaceChildren(view)))
   return place
 }
+
+/**
+ * Says which rights open a protected znode.
+ * @param {import('./acl.js').Entry[]} acl
+ */
+export function protectionNotice(acl) {
+  if (!protects(acl)) return null
+  const sentence = (/** @type {string} */ permission, /** @type {string} */ start) => {
+    const rights = acl.filter(({ scheme, perms }) => scheme === 'right' && perms.includes(permission)).map(({ id }) => id)
+    // Whoever may write a subtree may read it.
+    const lowest = rights.filter(id => id.startsWith('read:') || !rights.includes(id.replace(/^\w+/, 'read')))
+    return lowest.length > 0 && [` ${start} needs the right `, lowest.map((id, index) => [index ? ' or ' : '', h('code', id)]), '.']
+  }
+  const sentences = [sentence('read', 'Reading'), sentence('write', 'Writing')].filter(Boolean)
+  return h('p.muted', h('span.tag', 'protected'), sentences.length ? sentences : ' Its ACL says who can read it.')
+}

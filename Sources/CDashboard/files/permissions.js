@@ -34,9 +34,17 @@ function ownIdentities(scheme) {
   return state.user.identities.flatMap((/** @type {Entry} */ identity) => identity.scheme === scheme ? [identity.id] : [])
 }
 
+/** @param {string} id Such as `read:/app`. */
+function hasRight(id) {
+  const roles = ['read', 'write', 'owner']
+  return state.user.role === 'admin' || state.user.subtrees.some((/** @type {{ role: string, path: string }} */ { role, path }) =>
+    roles.slice(0, roles.indexOf(role) + 1).some(included => id === `${included}:${path}`))
+}
+
 /** @param {Entry} entry */
 function isForUser({ scheme, id }) {
   if (scheme === 'world') return id === 'anyone'
+  if (scheme === 'right') return hasRight(id)
   if (scheme === 'auth') return ['digest', 'x509'].flatMap(ownIdentities).length > 0
   return ownIdentities(scheme).some(own => scheme === 'ip' ? isInRange(own, id) : own === id)
 }

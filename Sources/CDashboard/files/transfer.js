@@ -70,8 +70,12 @@ export const askToCopy = (from, action) => askToWrite({
       await send()
     } catch (error) {
       if (/** @type {{ code: string }} */ (error).code !== 'open-acl') throw error
-      if (!confirm(`${to} is in a protected folder, but not all of ${from} is protected. Give the open znodes the ACL of their new folder?`)) return false
-      await send('inherit')
+      const publishes = /** @type {Error} */ (error).message.includes('would become public')
+      const question = publishes
+        ? `Anybody can read ${to}. Publish the open values of ${from}?`
+        : `${to} is in a protected folder, but not all of ${from} is protected. Give the open znodes the ACL of their new folder?`
+      if (!confirm(question)) return false
+      await send(publishes ? 'keep' : 'inherit')
     }
     location.hash = treeLink(to)
   },

@@ -14,7 +14,7 @@ import { quotaReader, quotaView } from './quota.js'
 import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 import { compareVersions } from './versions.js'
-import { maskButton, protects } from './mask.js'
+import { maskButton, protectionNotice, protects } from './mask.js'
 import { buttonsWithMenu } from './menu.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
@@ -50,7 +50,7 @@ export function znodePanel(path, signal) {
     const loaded = tab === 'Value' && await contents.read(children, headers)
     const quota = ['Value', 'Size'].includes(tab) && await readQuota(headers)
     if (number !== newestLoad) return
-    render(limits, quota && (children > 0 || quota.path === path) && quotaView(quota, path))
+    render(limits, tab === 'Value' && answers[1].json && protectionNotice(answers[1].json), quota && (children > 0 || quota.path === path) && quotaView(quota, path))
     if (loaded) contents.show(loaded)
     ;[znode, acl, sizes] = answers
     draw()
