@@ -3,7 +3,6 @@
 import re
 from urllib.parse import quote
 
-from harness.access import only_for
 from harness.client import acl, znode
 from playwright.sync_api import expect
 
@@ -41,12 +40,30 @@ def test_values_are_live_and_edited_in_place(node, top, enter):
     assert document(node, top)["db"] == {".": "own", "host": MARKUP, "pool": "30"}
 
 
-def test_hidden_parts_leave_a_list_of_children(node, top, enter):
-    patch(node, top, {"secret": "s3cret"})
-    node.http.put(acl(f"{top}/secret"), only_for("carol", "x"), **BOB).expect(200)
+def test_the_rest_of_a_folder_is_shown_and_edited(node, top, enter):
+    patch(node, top, {"secrets": {"pw": "s3cret"}})
+    rights = [
+        {"scheme": "right", "id": f"read:{top}/secrets", "perms": ["read"]},
+        {"scheme": "right", "id": f"write:{top}/secrets", "perms": ["read", "write"]},
+    ]
+    for path in ("secrets", "secrets/pw"):
+        node.http.put(acl(f"{top}/{path}"), rights, **BOB).expect(200)
     page = enter("tree" + top)
-    expect(page.get_by_text("An ACL hides a part")).to_be_visible()
-    expect(page.locator(".leaf")).to_have_text(['{"limit":5}', "2 children", "hidden"])
+    expect(page.locator(".contents")).to_contain_text(f"You need the right read:{top}/secrets")
+    expect(page.locator("button.leaf")).to_have_text(['{"limit":5}', MARKUP, "20"])
+    examine(page, "hidden-part")
+    press(page, "Edit as document")
+    page.get_by_role("dialog").get_by_role("textbox").first.fill('{"db": {"pool": 21}}')
+    press(page, "Review")
+    finish(page, "Save")
+    assert document(node, top) == {"db": {"pool": "21"}, "secrets": {"pw": "s3cret"}}
+
+    page = enter(f"tree{top}/secrets", "bob")
+    expect(page.get_by_label("Znode", exact=True)).to_contain_text(
+        f"Reading needs the right read:{top}/secrets. Writing needs the right write:{top}/secrets."
+    )
+    expect(page.get_by_text("s3cret")).to_have_count(0)
+    examine(page, "protected-folder")
 
 
 def test_large_folders_list_their_children(node, top, enter):

@@ -273,4 +273,4 @@ def test_a_new_znode_gets_an_acl_and_its_undo_a_warning(node, top, enter):
     assert node.http.get(acl(f"{top}/secret"), **BOB).json == readers
     press(page, "History")
     page.get_by_role("button", name="Undo").click()
-    expect(page.get_by_role("dialog")).to_contain_text(f"deletes the protected znode {top}/secret")
+    expect(page.get_by_role("dialog")).to_contain_text(f"delete{top}/secret")

@@ -60,3 +60,36 @@ def test_running_members_are_replaced_one_by_one(site, faults):
             assert each.run("get", "/upgraded") == node.folder.name
             assert "rolling" in each.run("history", "/upgraded", "-n", 1)
     managed.check_changes(members[0], site.issuer, expected, faults)
+
+
+@pytest.mark.old_binary
+def test_no_protected_znode_opens_at_an_older_member(site):
+    executable = os.environ["AVIARY_OLD_BINARY"]
+    new, other, old, _ = site.nodes
+    earlier.runs(old, executable)
+    managed.found(new, other, old)
+    service = new.run("access", "add", "app", "read:/app", "read:/app/secrets")
+    developer = new.run("access", "add", "ann", "owner:/app")
+    new.run("members", "lead", old.number)
+    assert "0.10 on all members" in new.attempt("protect", "/app/secrets", "-y").stderr
+    new.run("set", "/app/host", "db1")
+    new.run("members", "lead", other.number)
+    new.run("protect", "/app/secrets", "-y")
+    for node in (new, old):
+        node.run("set", f"/app/secrets/{node.number}", "hunter2")
+
+    def check(node, opens):
+        node.wait_until_current()
+        for target in ("znodes/app/secrets/1", "znodes/app/secrets/3", "documents/app"):
+            node.get("/v1/" + target, developer).expect(403)
+            node.get("/v1/" + target, service).expect(200 if opens else 403)
+            assert "hunter2" in node.get("/v1/" + target).text
+        events = "/v1/events?path=/app&scope=subtree&since=oldest&include=value"
+        assert "hunter2" not in node.get(events, developer).expect(200).text
+
+    check(new, opens=True)
+    check(old, opens=False)
+    for node in (new, other):
+        node.process.terminate()
+        earlier.runs(node, executable)
+        check(node.start(), opens=False)

@@ -103,12 +103,14 @@ def test_an_acl_hides_the_whole_document(node, http, root, top):
     for answer in (
         http.get(document(top), If_None_Match=tag),
         http.get(document(top, at=written)),
-        http.put(document(top, dryRun=True), {}),
-        http.patch(document(top), {"open": "2"}, If_Match=tag),
+        http.patch(document(top, dryRun=True), {"keys": None}),
         http.patch(document(top), {"keys": {"k": "2", "l": "3"}}),
         http.get(f"/v1/targets{top}/keys"),
     ):
         answer.problem(403, "forbidden")
+    # A right guess of the whole document's tag fails like a wrong one.
+    refusal = http.patch(document(top), {"open": "2"}, If_Match=tag).expect(412)
+    assert refusal.etag == http.get(document(top, protected="omit")).etag
     with node.client(headers=basic("ann", "secret")) as ann:
         ann.patch(document(top), {"keys": {"new": {"er": "3"}}}).expect(200)
     assert root.get(acl(top + "/keys/new/er")).json == only_for("ann", "secret")

@@ -25,8 +25,7 @@ def test_each_command_that_creates_takes_an_acl(cli, root, top):
     for name in ("create", "set", "apply", "register"):
         assert root.get(acl(f"{top}/{name}")).json == only_for("ann", "secret")
         assert root.get(znode(f"{top}/{name}", raw=True)).text == "hunter2"
-    warning = cli.run("diff", top, "a.yaml", "--prune", status=1).stderr
-    assert f"protected znode {top}/create and 1 more" in warning
+    assert f"{top}/create is protected, so it stays" in cli.run("diff", top, "a.yaml", "--prune").stderr
 
 
 def test_slips_with_secrets_are_explained(cli, node, top):

@@ -92,6 +92,14 @@ def test_rights_and_revocations_apply(node, connect):
             pass
 
 
+def test_a_certificate_opens_what_its_right_protects(node, connect):
+    node.run("protect", "/billing", "--yes")
+    with connect("reader") as reader, connect("all") as other:
+        assert reader.get("/billing/rate")[0] == b"1"
+        with pytest.raises(NoAuthError):
+            other.get("/billing/rate")
+
+
 @pytest.mark.parametrize(
     ("settings", "address"),
     [

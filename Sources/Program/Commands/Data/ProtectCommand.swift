@@ -43,12 +43,16 @@ struct ProtectCommand: WritingCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         try await requireRight(client)
         var protection = Protection(top: path.path)
-        if withdraw {
-            protection.fallback = try await client.acl(of: path.path.parent ?? .root).entries
-        }
+        if withdraw { protection.fallback = try await aclOfFolder(client) }
         var steps = try await plan(protection, client)
         if steps == nil, withdraw { throw AviaryError(.notFound, "\(path.path) does not exist") }
         if steps?.isEmpty == true { return output(line: "There is nothing to change.") }
+        if steps?.contains(where: \.new.isEmpty) == true {
+            throw AviaryError(
+                .denied,
+                "nothing was changed: \(path.path) would get the ACL of its folder, which you may not read"
+            )
+        }
         show(steps)
         if !yes {
             try await confirm("it", in: client, question: "Apply these changes?", mayAsk: true)
@@ -65,6 +69,16 @@ struct ProtectCommand: WritingCommand {
         throw AviaryError(
             .conflict, "other clients keep changing ACLs in \(path.path). Run this again",
             outcome: .applied)
+    }
+
+    /// Empty unless the client can read all of it. A node hides the hashes of passwords as `x`.
+    private func aclOfFolder(_ client: EnsembleClient) async throws(AviaryError) -> [ACLEntry] {
+        do {
+            let acl = try await client.acl(of: path.path.parent ?? .root).entries
+            return acl.contains { $0.scheme == "digest" && $0.id.hasSuffix(":x") } ? [] : acl
+        } catch  where error.knownCode == .forbidden {
+            return []
+        }
     }
 
     /// Without the right, the caller would lock itself out halfway.
@@ -129,7 +143,11 @@ struct ProtectCommand: WritingCommand {
             children.removeAll { EntryName.isShared($0.path.name) != nil }
             return .success((new.map { Step(path: path, old: old, new: $0, tag: tag) }, children))
         } catch {
-            return error.kind == .notFound ? .success((nil, [])) : .failure(error)
+            // A znode that refuses the holder of the right has no entry to withdraw.
+            let isDone =
+                error.kind == .notFound
+                || protection.fallback != nil && error.knownCode == .forbidden
+            return isDone ? .success((nil, [])) : .failure(error)
         }
     }
 

@@ -4,7 +4,7 @@ import Jute
 /// The ACLs that `aviary protect` gives to the znodes of a subtree.
 struct Protection: Sendable {
     let top: ZnodePath
-    /// For a withdrawal: the ACL of the top's folder.
+    /// For a withdrawal: the ACL of the top's folder, which is empty if the client cannot read it.
     var fallback: [ACLEntry]?
 
     private var entries: [ACLEntry] {
