@@ -5855,6 +5855,10 @@ components:
         detail: {type: string}
         code: {$ref: '#/components/schemas/ProblemCode'}
         path: {$ref: '#/components/schemas/Path'}
+        paths:
+          description: 'For `forbidden`: the protected parts that you may not read. For `in-use`: the znodes in use.'
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
         retryable: {type: boolean}
         reason:
