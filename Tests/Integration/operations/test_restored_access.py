@@ -128,3 +128,17 @@ def test_a_survivor_that_is_approved_repeats_its_revocations(recommended):
     survivor.wait_for_log("are in force again")
     a.wait_until_current()
     assert [a.get("/v1/znodes/", token).status for token in tokens] == [401, 200, 200]
+
+
+def test_a_member_of_a_restore_that_was_given_up_revokes_nothing(founded, tmp_path):
+    a, b, *_ = founded
+    a.run("snapshot", tmp_path / "backup")
+    newer = token_for(a, "newer")
+    a.process.kill()
+    b.run("restore", tmp_path / "backup", "--ca", a.data / "ca", *b.place, "--yes")
+    b.start().run("set", "/late", "1")
+    b.process.kill()
+    a.run("restore", "--yes")
+    b.join(a.start(), "--yes")
+    eventually(lambda: list(b.data.rglob("revocations-repeated")), "its files are read")
+    a.get("/v1/znodes/kept", newer).expect(200)

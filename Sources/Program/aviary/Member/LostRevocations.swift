@@ -66,9 +66,11 @@ final class LostRevocations: Sendable {
             let own = values[SystemPath.lineage]?.last.flatMap({ Lineage($0.data) }),
             own.family.contains(where: lineage.family.contains)
         else { return nil }
+        // An ensemble that another restore has made need not have had all that is older than its files.
+        let hasGap = lineage.family.contains(own.name) && !lineage.mayContain(oldest.zxid)
         return LostAccess(
             lists.map { AccessList(data: $0.data) },
-            gapEnd: lineage.mayContain(oldest.zxid) ? nil : (oldest.zxid, oldest.time))
+            gapEnd: hasGap ? (oldest.zxid, oldest.time) : nil)
     }
 
     /// - Returns: False if the ensemble has not taken the write.
