@@ -49,7 +49,7 @@ def test_the_wait_ends_for_good(founded):
     a.run("restore", "--yes")
     a.configure({"minSessionTimeout": 1000, "maxSessionTimeout": 3000})
     began = time.monotonic()
-    a.start().run("lock", "/job", "--dir", a.folder, "--", "true")
+    a.start().run("lock", "/job", "--timeout", "1s", "--dir", a.folder, "--", "true")
     assert time.monotonic() - began >= 3
     eventually(lambda: "waits" not in a.get("/v1/znodes/aviary/lineage").text, "it is recorded")
     open_session(b.join(a)).expect(201)

@@ -41,9 +41,7 @@ package struct Candidacy: Sendable {
             let idle = client.idleSessions.take(timeout: sessionTimeout)
             let lease =
                 if let idle { idle } else {
-                    try await SessionLease(
-                        client, timeout: sessionTimeout, outlastsOutages: outlastsOutages,
-                        deadline: cutoff)
+                    try await openSession(sessionTimeout, outlastsOutages: outlastsOutages)
                 }
             let session = AviarySession(lease)
             outlastsOutages = true
@@ -61,6 +59,21 @@ package struct Candidacy: Sendable {
                 await lease.close(
                     within: min(left + .milliseconds(500), EnsembleClient.allowance))
                 if !mayRetry { throw error }
+            }
+        }
+    }
+
+    /// The wait after a restore is one for the lock, which an old client may still hold.
+    private func openSession(_ timeout: Duration, outlastsOutages: Bool) async throws(AviaryError)
+        -> SessionLease
+    {
+        while true {
+            do {
+                return try await SessionLease(
+                    client, timeout: timeout, outlastsOutages: outlastsOutages, deadline: cutoff)
+            } catch  where error.knownCode == .justRestored && deadline.map({ .now < $0 }) != false
+            {
+                guard await pause(.milliseconds(250)) else { throw .cancelled }
             }
         }
     }

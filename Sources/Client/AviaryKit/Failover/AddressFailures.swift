@@ -46,6 +46,9 @@ struct AddressFailures {
     func outageError(_ request: Request, isUnchanged: Bool, _ wording: (any ErrorWording)?)
         -> AviaryError
     {
+        if let wait = latest.values.first(where: { $0.error.knownCode == .justRestored }) {
+            return wait.error
+        }
         let summary =
             lacksLeader
             ? "no leader" + (isUnchanged ? ", nothing was changed" : "")

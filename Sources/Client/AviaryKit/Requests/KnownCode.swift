@@ -9,6 +9,7 @@ package enum KnownCode: String, CaseIterable, Sendable {
     case held
     case historyGone = "history-gone"
     case inUse = "in-use"
+    case justRestored = "just-restored"
     case memberExists = "member-exists"
     case nameExists = "name-exists"
     case noMember = "no-member"
