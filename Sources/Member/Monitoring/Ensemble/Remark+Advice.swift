@@ -35,7 +35,7 @@ extension MemberSetUp.Remark {
     private var action: String {
         switch kind {
         case .writesSetAside, .backupAhead:
-            "Unless you have rescued the missing znodes, run `aviary import / \(detail) --on-conflict skip` on that node, with sudo for the package, and first with --dry-run. Neither way repeats changed values, deletions or revocations: see docs/operations/recovery.md. When you need nothing more, `rm -r \(detail)` ends this notice."
+            "Unless you have rescued the missing znodes, run `aviary import / \(detail) --on-conflict skip` on that node, with sudo for the package, and first with --dry-run. That repeats no changed values\(kind == .backupAhead ? ", revocations" : "") or deletions: see docs/operations/recovery.md. When you need nothing more, `rm -r \(detail)` ends this notice."
         case .backupsGiveWay, .backupsFillDisk:
             "Put backup.directory on another disk, enlarge this disk, or lower backup.keep. Move its folders ensemble-* away: they have the backups from before a restore, which never give way."
         case .treeNearlyFull:

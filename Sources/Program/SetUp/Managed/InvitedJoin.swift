@@ -195,7 +195,7 @@ package struct InvitedJoin {
         warn(
             """
             this node has newer writes than the restored ensemble got, up to \(last.timeText) (zxid \(last.zxid)). \
-            Joining moves them to \(present.directory)/set-aside, from where `aviary import` can bring them back. To go on with them, stop all members, and run `aviary restore` here: after the join, with their folder as its source
+            Joining moves them to \(present.directory)/set-aside, from where `aviary import` can bring them back. To go on from them instead, do not join: stop all members, and run `aviary restore` here
             """)
         if isAgreed { return }
         // The standard input may have been the pipe with the invitation.
