@@ -185,7 +185,7 @@ struct EventReader: Sendable {
                     laterACLs.of(event.path, from: event.zxid)
                     + source.node.history.recentACLs(of: event.path, from: event.zxid)
                 let acls = source.node.served.read {
-                    PastACLs(of: event.path, then: event.znode.acl, later: later, present: $0)
+                    PastACLs(of: event.path, then: event.znode, later: later, present: $0)
                 }
                 examinedBytes += acls.all.reduce(0) { $0 + InlineWork.cost(toCheck: $1) }
                 if isTooSlow { return false }

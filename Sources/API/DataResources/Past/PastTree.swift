@@ -59,7 +59,7 @@ extension PastReads {
         let isRollback = if case .rollback = purpose { true } else { false }
         var counters = SequenceCounters()
         var later = GivenACLs()
-        var inProtectedFolders: Set<ZnodePath> = []
+        var deleted: [ZnodePath] = []
         var tree = try reader.tree(
             path, at: moment.zxid, now: moment.present, through: moment.now, maxBytes: maxBytes
         ) {
@@ -67,20 +67,28 @@ extension PastReads {
         } onChange: { change, zxid in
             later.add(change, at: zxid)
             guard change.kind == .deleted else { return }
-            if moment.present.aclForChild(of: change.path).namesRight {
-                inProtectedFolders.insert(change.path)
-            }
+            deleted.append(change.path)
             if isRollback { counters.add(change, for: isBound ? call.identities : nil) }
         }
         var access = ReadAccess(call.credentials)
         var guarded: [ZnodePath: PastACLs] = [:]
-        for path in inProtectedFolders.union(later.paths) {
-            guard let then = tree?.acl(of: path) else { continue }
-            let acls = PastACLs(
-                of: path, then: then, later: later.of(path, from: .zero), present: moment.present)
+        let above = try reader.givenACLs(
+            of: deleted.isEmpty ? [] : Set([path.parent].compactMap(\.self)), after: moment.zxid,
+            present: moment.present)
+        if later.isEmpty, above.isEmpty {
+            deleted.removeAll { !moment.present.aclForChild(of: $0).namesRight }
+        }
+        for path in Set(deleted).union(later.paths) {
+            guard let then = tree?.find(path).flatMap({ tree?.attributes(of: $0) }) else {
+                continue
+            }
+            var given = later.of(path, from: .zero)
+            if given.folder.isEmpty { given.folder = above.of(path, from: moment.zxid.next).folder }
+            let acls = PastACLs(of: path, then: then, later: given, present: moment.present)
+            guard acls.protect else { continue }
             if isRollback { guarded[path] = acls }
             let returns =
-                purpose == .rollback(restoresACL: false) && tree?.stat(of: path)?.czxid == .zero
+                purpose == .rollback(restoresACL: false) && then.stat.czxid == .zero
             let refusing = isBound ? acls.all.first { !access.allows($0) } : nil
             if let acl = refusing ?? (purpose == .document || returns ? acls.newest : nil) {
                 tree?.replaceACL(of: path, with: acl)

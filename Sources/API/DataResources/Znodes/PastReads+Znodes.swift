@@ -65,14 +65,16 @@ extension PastReads {
                 of: Set(changed.map(\.1)), after: moment.zxid, present: moment.present)
             var access = ReadAccess(call.credentials)
             found.children = zip(children, paths).map { child, path in
-                let then = child.znode.attributes.acl
+                var then = child.znode.attributes
+                let wasProtected = then.acl.protects
+                if then.acl == allowing { then.acl = ACL.open }
                 let acls = PastACLs(
-                    of: path, then: then == allowing ? ACL.open : then,
+                    of: path, then: then,
                     later: later.of(path, from: moment.zxid.next), present: moment.present)
                 return ListedChild(
                     name: child.name, state: ZnodeState(child.znode.attributes),
                     data: access.allowsPast(of: path, by: acls) ? child.znode.data ?? [] : nil,
-                    isProtected: then.protects || acls.protect)
+                    isProtected: wasProtected || acls.protect)
             }
             return found
         } answer: { found throws(Problem) in
@@ -112,7 +114,7 @@ private struct GuardedZnode: Sendable {
         let later = try reader.givenACLs(
             of: isKnown ? [] : [path], after: zxid, present: moment.present)
         acls = PastACLs(
-            of: path, then: past?.attributes.acl ?? ACL.open,
+            of: path, then: past?.attributes,
             later: later.of(path, from: zxid.next),
             present: moment.present)
     }

@@ -13,9 +13,16 @@ package struct GivenACLs: Sendable {
 
     package var paths: some Sequence<ZnodePath> { byPath.keys }
 
-    /// Those of a path from the transaction `start` on, the oldest first.
-    package func of(_ path: ZnodePath, from start: Zxid) -> [[ACL]] {
-        byPath.isEmpty ? [] : byPath[path]?.filter { $0.zxid >= start }.map(\.acl) ?? []
+    package var isEmpty: Bool { byPath.isEmpty }
+
+    /// Those that concern a path, from the transaction `start` on.
+    package func of(_ path: ZnodePath, from start: Zxid) -> LaterACLs {
+        if isEmpty { return LaterACLs() }
+        func given(to path: ZnodePath) -> [[ACL]] {
+            byPath[path]?.filter { $0.zxid >= start }.map(\.acl) ?? []
+        }
+        let folders = path.guardingFolders.lazy.map { given(to: $0).filter(\.namesRight) }
+        return LaterACLs(own: given(to: path), folder: folders.last { !$0.isEmpty } ?? [])
     }
 
     /// Changes must come in their order.
@@ -56,16 +63,23 @@ package struct GivenACLs: Sendable {
 
 extension ChangeHistory {
     /// See `GivenACLs.of`. It knows only the transactions that are in memory.
-    package func recentACLs(of path: ZnodePath, from start: Zxid) -> [[ACL]] {
+    package func recentACLs(of path: ZnodePath, from start: Zxid) -> LaterACLs {
         ledger.withLock { $0.window.acls.of(path, from: start) }
     }
 }
 
 extension HistoryReader {
-    /// Searches the history after `zxid`, up to the present.
-    package func givenACLs(of paths: Set<ZnodePath>, after zxid: Zxid, present: DataTree)
+    /// Searches the history after `zxid`, up to the present, for some znodes and their folders.
+    package func givenACLs(of znodes: Set<ZnodePath>, after zxid: Zxid, present: DataTree)
         throws(HistoryGone) -> GivenACLs
     {
+        var paths = znodes
+        for parent in Set(znodes.compactMap(\.parent)) {
+            for folder in parent.guardingFolders + [parent] {
+                let stat = present.stat(of: folder)
+                if stat.map({ $0.czxid > zxid || $0.aversion > 0 }) ?? true { paths.insert(folder) }
+            }
+        }
         var (found, recent) = (GivenACLs(), GivenACLs())
         guard let subject = HistoryFilter(only: paths) else { return found }
         let base = history.ledger.withLock { ledger in
@@ -94,4 +108,10 @@ extension DataTree {
         guard let now = stat(of: path) else { return false }
         return now.czxid == earlier.stat.czxid && now.aversion == earlier.stat.aversion
     }
+}
+
+extension ZnodePath {
+    /// The ancestors whose protection counts for this path, top down. A path can have a hundred
+    /// thousand levels, which no client protects.
+    fileprivate var guardingFolders: [ZnodePath] { Array(ancestors.prefix(64)) }
 }

@@ -11,20 +11,24 @@ package struct PastACLs: Sendable {
 
     /// - Parameters:
     ///   - path: The path of the value.
-    ///   - then: Its ACL at that moment.
-    ///   - later: The ACLs that the path was given since, the oldest first.
+    ///   - then: Its znode at that moment; nil if it had none.
+    ///   - later: The ACLs that were given since.
     ///   - present: The present state.
-    package init(of path: ZnodePath, then: [ACL], later: [[ACL]], present: borrowing DataTree) {
-        add(then)
-        for acl in later { add(acl) }
-        if let now = present.acl(of: path) {
-            add(now)
-            return
-        }
+    package init(
+        of path: ZnodePath, then: ZnodeAttributes?, later: LaterACLs, present: borrowing DataTree
+    ) {
+        let now = present.find(path).map { present.attributes(of: $0) }
+        if let then { add(then.acl) }
+        for acl in later.own { add(acl) }
+        if let now { add(now.acl) }
+        guard let then, then.stat.czxid != now?.stat.czxid, !all.contains(where: \.namesRight)
+        else { return }
         // `aviary protect` would have covered this znode, if it had still existed. Other ACLs do not
         // count here, because ZooKeeper's clients keep open znodes in closed folders.
-        let folder = present.aclForChild(of: path)
-        if folder.namesRight, !all.contains(where: \.namesRight) { add(folder) }
+        for acl in later.folder { add(acl) }
+        if now == nil, case let folder = present.aclForChild(of: path), folder.namesRight {
+            add(folder)
+        }
     }
 
     private mutating func add(_ acl: [ACL]) {

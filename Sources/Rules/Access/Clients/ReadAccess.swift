@@ -59,7 +59,7 @@ extension Credentials {
         }
         return Problem(
             credentialsHelp && !areGiven ? .unauthenticated : .forbidden,
-            namingRights(for: permission, by: [acl]).map { "This znode is protected. \($0)" },
+            namingRights(for: permission, by: [acl]).map { "An ACL refuses this. \($0)" },
             path: path)
     }
 

@@ -41,8 +41,8 @@ import ZnodeTree
                     $0.path == path && [.created, .aclChanged].contains($0.kind)
                 }
                 let expected = Set(given.map(\.znode.acl).filter(\.protects))
-                #expect(Set(ofPaths.of(path, from: zxid.next)) == expected)
-                #expect(Set(ofTree.of(path, from: zxid.next)) == expected)
+                #expect(Set(ofPaths.of(path, from: zxid.next).own) == expected)
+                #expect(Set(ofTree.of(path, from: zxid.next).own) == expected)
                 protected += expected.count
             }
         }
