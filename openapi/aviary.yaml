@@ -1358,7 +1358,8 @@ paths:
       description: |
         Values, types, modes and ACLs stay, and a queue keeps its counter. The new path must not exist;
         its missing parents are created. A copy leaves out ephemerals, and lists them in `skipped`. The
-        move of a subtree with an ephemeral gets 409 `in-use`.
+        move of a subtree with an ephemeral gets 409 `in-use`. A move with `inherit` first protects each
+        value of the source, in a transaction of its own.
 
         A copy has the source as it was at `sourceZxid`, with every write that was acknowledged before
         the request. Writes between `sourceZxid` and `zxid` are not in it. A move loses no write.
@@ -4564,6 +4565,9 @@ components:
               path: {$ref: '#/components/schemas/Path'}
               old: {type: string}
               new: {type: string}
+        endsProtection:
+          description: Present if this deletes the top of a protection, so that a new znode there would not be protected.
+          type: boolean
         protected:
           description: In a dry run, true for a znode that not everyone may read.
           type: boolean
@@ -4736,6 +4740,9 @@ components:
         mzxid:
           description: The `mzxid` of the existing znode.
           allOf: [{$ref: '#/components/schemas/Zxid'}]
+        endsProtection:
+          description: Present if this deletes the top of a protection, so that a new znode there would not be protected.
+          type: boolean
         protected:
           description: True if not everyone may read the existing znode.
           type: boolean

@@ -54,6 +54,10 @@ export function difference(old, now, mostShownLines = 2000) {
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
 }
 
+/** A new znode at such a path would be open. */
+export const protectionWarning = rows => rows.filter(row => row.endsProtection).map(({ path }) =>
+  h('p.notice.warning', `This ends the protection of ${path}. Protect it again before you store a secret there.`))
+
 export const stepsWarning = () => h('p.notice.warning', 'This is too large for one transaction. It can go in steps, but clients then see the states in between.')
 
 /** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
@@ -63,6 +67,7 @@ export function editList({ results, kept = [], keptProtected = [], skipped = [] 
   const isOnlyNote = edit => edit.op === 'set' && edit.notes && !edit.old && !edit.new
   const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
   return h('div.edits',
+    protectionWarning(results),
     results.filter(edit => results.length === 1 || !isOnlyNote(edit)).toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
       h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.label ?? edit.path)), edit.types && h('span.tag.warning', typeChange(edit))),
       Boolean(edit.old || edit.new) && edit.old !== edit.new && maskedIfProtected(edit, difference(valueOf(edit.old), valueOf(edit.new), 200)),

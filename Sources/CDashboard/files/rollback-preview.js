@@ -1,7 +1,7 @@
 // Shows the dry run of a rollback, with the boxes that leave paths out.
 
 import { request } from './api.js'
-import { difference, stepsWarning } from './diff.js'
+import { difference, protectionWarning, stepsWarning } from './diff.js'
 import { button, h, render } from './dom.js'
 import { count, escapePath, plural } from './format.js'
 import { revealLine } from './invisible.js'
@@ -118,6 +118,7 @@ export async function rollbackPreview(plan, { to, moment, except, busy }) {
     warning('Other clients have changed these znodes while you were reading. Leave them out, or confirm the new preview.', busy.map(path => ({ path })), { role: 'alert' }),
     warning('These znodes look in use. Going back can rewind a counter, or repeat or delete the jobs of a queue.',
       plan.inUse.filter(each => !changed.has(each.path)).map(each => ({ path: each.path, remark: signOfUse(each) })), { role: 'group', 'aria-label': 'In use' }),
+    protectionWarning(plan.delete),
     summary,
     h('div.edits.scroll', { tabindex: 0 },
       await Promise.all([false, true].flatMap(ofNamedPaths => kinds.map(kind => edits(kind, ofNamedPaths)))),

@@ -3,10 +3,12 @@
 import json
 import re
 import shlex
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import aviary, documents
 from harness.managed import succeeded
+from harness.waiting import eventually
 
 GUIDE = "docs/guides/secrets.md"
 
@@ -98,7 +100,7 @@ def test_protections_nest_and_end(team):
     assert "no longer for digest:bob" in node.run("protect", "/app/secrets/db", "-y")
     own = ["read:/app/secrets/db", "write:/app/secrets/db"]
     assert team.acl("/app/secrets/db") == rights + own
-    node.run("protect", "/app/secrets", "-y")
+    assert "now also for read:/app/secrets" in node.run("protect", "/app/secrets", "-y")
     assert sorted(team.acl("/app/secrets/db/old")) == sorted(rights + own)
     assert team.run("ops", "protect", "/app/secrets") == "There is nothing to change."
 
@@ -133,3 +135,19 @@ def test_forget_covers_both_ends_of_a_move(founded, tmp_path, named):
     (tmp_path / "new.json").write_text('{"added": 2}')
     node.run("apply", "/first", tmp_path / "new.json", "-y", "--prune")
     assert "It covers" not in node.run("forget", "/first/gone", "-y")
+
+
+def test_a_move_gives_up_while_a_producer_fills_its_source(team):
+    node = team.node
+    with node.client() as producer, node.client() as mover, ThreadPoolExecutor() as pool:
+        for _ in range(200):
+            producer.post("/v1/znodes/app/q?name=job-&sequential&parents", "x").expect(201)
+        move = {"from": "/app/q", "to": "/app/secrets/q", "move": True, "acl": "inherit"}
+        answer = pool.submit(mover.post, "/v1/copies", move)
+
+        def produce():
+            producer.post("/v1/znodes/app/q?name=job-&sequential", "x").expect(201, 404)
+            return answer.done()
+
+        eventually(produce, "the move ends", pause=0)
+    assert answer.result().status == 200 or answer.result().json["code"] == "contended"

@@ -25,7 +25,10 @@ def test_each_command_that_creates_takes_an_acl(cli, root, top):
     for name in ("create", "set", "apply", "register"):
         assert root.get(acl(f"{top}/{name}")).json == only_for("ann", "secret")
         assert root.get(znode(f"{top}/{name}", raw=True)).text == "hunter2"
-    assert f"{top}/create is protected, so it stays" in cli.run("diff", top, "a.yaml", "--prune").stderr
+    assert (
+        f"{top}/create is protected, so it stays"
+        in cli.run("diff", top, "a.yaml", "--prune").stderr
+    )
 
 
 def test_slips_with_secrets_are_explained(cli, node, top):

@@ -318,6 +318,7 @@ package struct RequestCompiler: Sendable {
         try tree.forEachFromLeaves(to: top) { znode throws(Refusal) in
             guard znode != top, let parent = tree.parent(of: znode) else { return false }
             try requireDelete(below: parent)
+            if tree.acl(of: znode).guardsDeletion { try requireDelete(below: znode) }
             let path = tree.path(of: znode)
             operations.append(.delete(path: path, version: -1))
             bytes += path.bytes.count + Self.deleteBytes

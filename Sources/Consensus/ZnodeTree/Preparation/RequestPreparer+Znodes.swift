@@ -141,6 +141,7 @@ extension RequestPreparer {
         let parent = try znode(at: parentPath, tree)
         try require(.delete, on: parent, request)
         let znode = try znode(at: path.bytes[...], tree)
+        if znode.acl.guardsDeletion { try require(.delete, on: znode, request) }
         _ = try nextVersion(after: znode.stat.version, expected: version)
         guard znode.numChildren == 0 else { throw .notEmpty }
         try chargeQuota(znodes: -1, bytes: -Int(max(0, znode.dataLength)), at: path, request, tree)

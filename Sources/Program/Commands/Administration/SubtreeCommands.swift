@@ -23,6 +23,7 @@ func show(
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
     let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
     let changesAnything = changesAnything(difference, withACLs: changesACLs)
+    defer { reportEndsOfProtection(among: difference[all: "delete"]) }
     if isQuiet { return changesAnything }
     let hasKeys = kinds.contains { difference[all: $0].contains { $0["onlyNote"] == nil } }
     for kind in kinds {

@@ -16,9 +16,10 @@ extension EnsembleClient {
     }
 
     /// For a hint, which must neither fail a write nor delay it much.
-    func aclIfReadable(of path: ZnodePath) async -> [ACLEntry]? {
+    func aclIfReadable(of path: ZnodePath, isLocal: Bool = false) async -> [ACLEntry]? {
         do {
-            let request = Request(.GET, "/v1/acl", path, ["consistency": "linearizable"])
+            let request = Request(
+                .GET, "/v1/acl", path, ["consistency": Request.consistency(isLocal: isLocal)])
             return try ACLEntry.list(in: await send(request, within: .milliseconds(500)))
         } catch {
             return nil

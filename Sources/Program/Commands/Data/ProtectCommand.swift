@@ -183,10 +183,12 @@ struct ProtectCommand: WritingCommand {
                     + ($0.scheme == "digest" ? String($0.id.prefix { $0 != ":" }) : $0.id)
             }
             let isOpen = step.new.contains { $0.scheme == "world" && $0.perms.contains(.read) }
+            let widens = !withdraw && step.old.contains { $0.right != nil && step.new.contains($0) }
             let names = dropped.map { oneLine(Array($0.utf8)) }.joined(separator: ", ")
             output(
                 line: "~ \(step.path) (\(isOpen ? "open" : "protected"))"
-                    + (dropped.isEmpty ? "" : ", no longer for \(names)"))
+                    + (dropped.isEmpty ? "" : ", no longer for \(names)")
+                    + (widens ? ", now also for read:\(path.path)" : ""))
         }
     }
 

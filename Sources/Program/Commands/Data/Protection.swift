@@ -1,4 +1,5 @@
 import AviaryKit
+import JSON
 import Jute
 
 /// The ACLs that `aviary protect` gives to the znodes of a subtree.
@@ -26,5 +27,19 @@ struct Protection: Sendable {
         // The rights for other subtrees that contain this znode stay, so that protections nest.
         let wanted = others.filter { $0.right.map { path.isAtOrBelow($0.path) } == true } + own
         return wanted.count == present.count && wanted.allSatisfy(present.contains) ? nil : wanted
+    }
+}
+
+/// Says that a new znode at this path will not be protected.
+func reportEndOfProtection(at path: String, isDone: Bool) {
+    printNotice(
+        "the protection of \(path) \(isDone ? "has ended" : "ends with this deletion"). Run `aviary protect` again before you store a secret there"
+    )
+}
+
+/// The same for the rows of a preview.
+func reportEndsOfProtection(among rows: [JSONValue]) {
+    for row in rows where row["endsProtection"] == .bool(true) {
+        reportEndOfProtection(at: row.previewLabel, isDone: false)
     }
 }

@@ -165,7 +165,7 @@ struct RemoveCommand: WritingCommand {
         ).fenced()
         let count =
             recursive && !format.json && isatty(STDOUT_FILENO) == 1 ? await count(client) : nil
-        let isTopOfProtection = await client.aclIfReadable(of: path.path)?.contains {
+        let isTopOfProtection = await client.aclIfReadable(of: path.path, isLocal: true)?.contains {
             $0.right?.path == path.path
         }
         let progress = ProgressBar("deleting")
@@ -176,9 +176,7 @@ struct RemoveCommand: WritingCommand {
                 .zxid
         } catch  where force && error.kind == .notFound {}
         if isTopOfProtection == true, zxid != nil {
-            printNotice(
-                "the protection of \(path.path) has ended. Run `aviary protect` again before you store a secret there"
-            )
+            reportEndOfProtection(at: "\(path.path)", isDone: true)
         }
         if let count, let zxid {
             let way =

@@ -96,6 +96,11 @@ package struct TreePreview {
         }) || plan.change.pastACLs[row.path]?.protect == true {
             json.member("protected", true)
         }
+        if difference.targetTree.find(row.path) == nil, row.reason == nil,
+            difference.currentTree.acl(of: row.path)?.isTop(at: row.path) == true
+        {
+            json.member("endsProtection", true)
+        }
         if row.isRecreated { json.member("recreated", true) }
         json.member("reason", ifPresent: row.reason?.rawValue)
     }

@@ -93,6 +93,7 @@ struct Preview {
             printNotice("\(path.string ?? "") is \(reason), so it stays")
         }
         showSkipped()
+        reportEndsOfProtection(among: deletions)
     }
 
     private func showSkipped() {
