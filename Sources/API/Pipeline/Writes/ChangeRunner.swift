@@ -8,6 +8,7 @@ package import Node
 import NodeCore
 package import Replica
 import Storage
+import Zab
 import ZnodeTree
 
 /// Carries out every change that a node plans from its own tree. This is optimistic concurrency
@@ -30,6 +31,9 @@ package struct ChangeRunner: Sendable {
     /// The memory that the tree may use.
     package let maxTreeBytes: Int
     let turns: FolderWriteQueue = FolderWriteQueue()
+
+    /// Other clients may keep creating znodes that need another preparation.
+    private static let maxPreparations: Int = 3
 
     /// The plan that `run` would carry out now, or its refusal.
     package func preview<Plan: PlannedChange>(
@@ -65,6 +69,7 @@ package struct ChangeRunner: Sendable {
         // Once is enough. A leader's refusal is a transaction, so it brings this node up to date too.
         try await node.awaitLinearization(call)
         var progress = ChangeProgress()
+        var preparations = 0
         var turn: (folder: ZnodePath, ticket: FolderWriteQueue.Ticket)?
         defer { if let turn { turns.leave(turn.folder, turn.ticket) } }
         do throws(Problem) {
@@ -77,6 +82,8 @@ package struct ChangeRunner: Sendable {
                         after: progress.collisions, isLate: .now > deadline && !isJustPrepared)
                     return try self.plan(call, caller: caller, progress: progress, planner: planner)
                 }
+                preparations += plan.preparation.isEmpty ? 0 : 1
+                if preparations > Self.maxPreparations { throw Problem(.contended) }
                 if turn == nil, plan.preparation.isEmpty, progress.preparedFor == nil,
                     let folder = plan.contendedFolder(hasCollided: progress.collisions > 0)
                 {
@@ -123,6 +130,11 @@ package struct ChangeRunner: Sendable {
         let prepared = basis.prepared(by: last, to: dryRun.finish())
         let rest = try planner(prepared)
         assert(rest.preparation.isEmpty, "one preparation is enough")
+        if !node.status.protocolStatus.isLedByAviary, let first = rest.write(at: 0),
+            DryRun.needsAviaryLeader(first.write, in: prepared.tree)
+        {
+            throw call.problem(.refused(.init(.needsAviaryLeader)), nil)
+        }
         try check(rest, on: prepared, call, caller: caller, hasBegun: progress.hasBegun)
         return plan
     }
@@ -157,6 +169,7 @@ package struct ChangeRunner: Sendable {
         willApply: (Plan, Int) throws(Problem) -> Void
     ) async throws(Problem) -> Bool {
         for planned in plan.preparation {
+            if caller.hasLeft() { throw Problem(.abandoned) }
             guard let committed = try await submit(planned, for: call, caller: caller, since: .now)
             else { return false }
             progress.add(planned, committed, in: node.served.view())

@@ -86,7 +86,9 @@ private struct WriteRefusals {
             }
             return problem
         case .forbidden(let permission, let guarded):
-            let acl = node.served.read { $0.acl(of: guarded) } ?? []
+            let (ofGuarded, own) = node.served.read { ($0.acl(of: guarded), path.flatMap($0.acl)) }
+            let isOwn = permission == .delete && own?.guardsDeletion == true
+            let acl = (isOwn ? own : ofGuarded) ?? []
             return call.credentials.refusal(permission, by: acl, path ?? guarded)
         case .creationOfExisting:
             return Problem(

@@ -36,6 +36,19 @@ package struct DryRun {
         return true
     }
 
+    /// Whether the write has a guard that a ZooKeeper leader cannot check.
+    package static func needsAviaryLeader(_ write: Write, in tree: DataTree) -> Bool {
+        do {
+            _ = try RequestCompiler(
+                tree: tree, leaderTakesGuards: false, for: Caller(identities: [.restorer])
+            )
+            .compile(write)
+            return false
+        } catch {
+            return error.reason == .needsAviaryLeader
+        }
+    }
+
     /// Tries a write on the state that the earlier ones have left.
     package mutating func run(_ write: Write) throws(WriteOutcome.Refusal) {
         if unapplied.last?.header.type != .createSession { _ = finish() }

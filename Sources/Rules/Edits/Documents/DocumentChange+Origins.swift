@@ -71,7 +71,7 @@ extension DocumentChange {
 
     private static let repeatDetail: String = """
         This key would get the value of a protected key, but more clients can read it. Rename a secret \
-        with `aviary mv`. If the value is no secret, state this key's ACL with --acl, or acl.
+        with `aviary mv`. If the value is no secret, write this key with `aviary set --acl world:anyone:cdrwa`, or state acl.
         """
     private static let renameDetail: String = """
         This write drops a protected key, and adds this one, which more clients can read. Rename a \

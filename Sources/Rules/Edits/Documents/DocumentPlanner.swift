@@ -351,9 +351,13 @@ struct DocumentPlanner {
         let isKnownOpen = isOpen ?? change.openDocuments.contains(change.path, in: tree)
         isOpen = isKnownOpen
         if isKnownOpen { return [] }
+        // A document may name a part, and leave out keys below it.
+        let root = tree.find(change.path)
+        let isInPart = sequence(first: top, next: tree.parent).prefix { $0 != root }.contains(
+            where: tree.isProtectedPart)
         var tops: [ZnodeID] = []
         tree.forEachKey(from: top) { znode in
-            guard tree.isProtectedPart(znode) else { return true }
+            guard isInPart || tree.isProtectedPart(znode) else { return true }
             tops.append(znode)
             return false
         }

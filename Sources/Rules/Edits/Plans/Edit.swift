@@ -251,6 +251,7 @@ package struct Edit: PlannedChange {
             if case .create(let create) = operation { create.acl } else {
                 tree.acl(of: path) ?? ACL.open
             }
+        if operation.code == .delete, acl.isTop(at: path) { json.member("endsProtection", true) }
         if acl.protects || origins[path] != nil {
             json.member("protected", true)
         }

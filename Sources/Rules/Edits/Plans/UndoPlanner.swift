@@ -132,7 +132,7 @@ package struct UndoPlanner: Sendable {
 
     private func acls(of change: Change, _ tree: DataTree) -> PastACLs {
         PastACLs(
-            of: change.path, then: change.znode.acl,
+            of: change.path, then: change.znode,
             later: laterACLs.of(change.path, from: zxid.next), present: tree)
     }
 

@@ -108,8 +108,11 @@ package struct TreeChange: Sendable {
         if let forgotten, forgotten != ForgottenValues.version(in: basis.tree) {
             throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
         }
-        try OwnerAccess.requireSubtreeReadable(
-            path, in: basis.tree, except: rules.except, basis.credentials)
+        // A preparation may have taken `read` from this client, who gets it back with the new ACL.
+        if basis.progress.preparedFor == nil {
+            try OwnerAccess.requireSubtreeReadable(
+                path, in: basis.tree, except: rules.except, basis.credentials)
+        }
         if moment == nil, target.find(path) == nil {
             throw Problem(.noNode, Self.missingInSnapshot, path: path)
         }

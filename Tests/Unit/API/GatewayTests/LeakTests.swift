@@ -272,4 +272,53 @@ extension LoneGateway {
             #expect(lone.isProtected("/app/secrets/pw"))
         }
     }
+
+    @Test(arguments: ["/app/secrets", "/app"], [false, true])
+    func `the end of a protection opens no key that was deleted before it`(
+        top: String, isDeleted: Bool
+    )
+        async throws
+    {
+        try await LoneGateway.run(Vault.options) { lone in
+            let stored = await lone.set("/app/secrets/old", secret)
+            await lone.remove("/app/secrets/old")
+            await lone.protect("/app/secrets")
+            _ =
+                await isDeleted
+                ? lone.remove("/app/secrets") : lone.protect("/app/secrets", with: Vault.open)
+            #expect(await lone.hides("/app/secrets/old", at: stored))
+            #expect(await lone.rollBack(top, to: stored).status == 200)
+            #expect(lone.isProtected("/app/secrets/old"))
+        }
+    }
+
+    @Test func `only a writer of a protection can delete it, and previews say so`() async throws {
+        try await LoneGateway.run(Vault.options) { lone in
+            let before = await lone.set("/app/host", "a")
+            await lone.set("/app/secrets")
+            await lone.protect("/app/secrets")
+            for target in ["/app/secrets", "/app?recursive=true"] {
+                let refusal = await lone.send(.delete, "/v1/znodes" + target, "", [Vault.developer])
+                #expect(refusal.status == 403 && refusal.text.contains("write:/app/secrets"))
+            }
+            let (preview, _) = await lone.confirm(
+                "rollbacks", #""path":"/app","to":"\#(before)""#, Vault.keeper)
+            #expect(preview.json["delete"]?.array?.first?["endsProtection"] == .bool(true))
+            #expect(await lone.get("/v1/znodes/app/secrets").status == 404)
+        }
+    }
+
+    @Test func `an owner restores an ACL that shares no reader with the present one`() async throws
+    {
+        try await LoneGateway.run(Vault.options) { lone in
+            await lone.set("/app/pw")
+            await lone.protect("/app/pw")
+            let stored = await lone.set("/app/pw", secret)
+            await lone.protect("/app/pw", with: Vault.acl.replacing("/app/secrets", with: "/app"))
+            await lone.set("/app/pw", "harmless")
+            let members = #""path":"/app","to":"\#(stored)","restoreAcl":true"#
+            #expect(await lone.confirm("rollbacks", members, Vault.keeper).done.status == 200)
+            #expect(await lone.hides("/app/pw", at: stored))
+        }
+    }
 }

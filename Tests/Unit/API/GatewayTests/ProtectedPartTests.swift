@@ -122,4 +122,15 @@ import ZnodeTree
             #expect(await lone.document.contains(#""host":"a","pw":"new""#))
         }
     }
+
+    @Test func `a placeholder for a part deletes nothing below it`() async throws {
+        try await withService { lone, _ in
+            let any: Header = ("If-Match", "*")
+            #expect(
+                await lone.send(.put, "/v1/documents/app", #"{"secrets":{}}"#, [any]).status == 200)
+            #expect(await lone.document.contains("two"))
+            #expect(await lone.send(.put, "/v1/documents/app/secrets", "{}", [any]).status == 200)
+            #expect(await !lone.document.contains("two"))
+        }
+    }
 }
