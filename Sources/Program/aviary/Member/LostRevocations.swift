@@ -56,6 +56,8 @@ final class LostRevocations: Sendable {
         guard node.served.read({ $0.hasAccessList }) else { return nil }
         let scratch = folder + "/links"
         if try disk.exists(scratch) { try FileManager.default.removeItem(atPath: scratch) }
+        // A folder that the operator has just deleted must not come back.
+        try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: false)
         let result = Result {
             try LostWrites.open(folder, linkedIn: scratch)
                 .values(of: [SystemPath.access, SystemPath.lineage]).values
