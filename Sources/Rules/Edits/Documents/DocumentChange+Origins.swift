@@ -13,6 +13,7 @@ extension DocumentChange {
     /// With `hasReadParts`, the client has left out the kept parts on purpose.
     func origins(in edit: Edit, hasReadParts: Bool) -> [ZnodePath: Origin] {
         var origins = renamings(in: edit, dropping: hasReadParts ? edit.keptParts : [])
+        origins.merge(renamingsByValue(in: edit)) { renaming, _ in renaming }
         var pathsByValue: [[UInt8]: [ZnodePath]] = [:]
         let long = edit.operations.lazy.filter { $0.newValue?.count ?? 0 >= Self.minRepeatedBytes }
         guard !long.isEmpty, let top = edit.tree.find(path),
@@ -46,6 +47,29 @@ extension DocumentChange {
         for case .create(let create) in edit.operations where !dropped.isEmpty {
             guard let acls = dropped[tree.nearestZnode(to: create.path)] else { continue }
             origins[create.path] = Origin(acls: Array(acls), explanation: Self.renameDetail)
+        }
+        return origins
+    }
+
+    /// A new key with the value of a key that the source lacks is that key, however short the value is.
+    private func renamingsByValue(in edit: Edit) -> [ZnodePath: Origin] {
+        if edit.keptParts.isEmpty { return [:] }
+        let tree = edit.tree
+        var access = ReadAccess(edit.basis.credentials)
+        var omitted: [ZnodeID?: [[UInt8]: Set<[ACL]>]] = [:]
+        for path in edit.keptParts {
+            guard let znode = tree.find(path), access.allows(tree.acl(of: znode)),
+                let value = tree.leafText(at: path), value.mayBeSecret
+            else { continue }
+            omitted[tree.parent(of: znode), default: [:]][value, default: []]
+                .insert(tree.acl(of: znode))
+        }
+        var origins: [ZnodePath: Origin] = [:]
+        for operation in edit.operations where !omitted.isEmpty {
+            guard case .create(let create) = operation, let value = operation.newValue,
+                let acls = omitted[tree.nearestZnode(to: create.path)]?[value]
+            else { continue }
+            origins[create.path] = Origin(acls: Array(acls), explanation: Self.repeatDetail)
         }
         return origins
     }

@@ -111,6 +111,16 @@ import ZnodeTree
         }
     }
 
+    @Test func `a short secret does not open under a new name`() async throws {
+        try await withService { lone, _ in
+            let renamed = #"{"db":{"host":"a","pass":"one"}}"#
+            #expect(await lone.send(.put, "/v1/documents/app", renamed).code == "open-acl")
+            // A refusal would confirm the guess of a client that cannot read the key.
+            #expect(
+                await lone.send(.put, "/v1/documents/app", renamed, [Vault.developer]).code == nil)
+        }
+    }
+
     @Test func `a rollback needs no permission for what it leaves out`() async throws {
         try await withService { lone, start in
             await lone.patch(#"{"db":{"host":"b","pw":"new"}}"#)
