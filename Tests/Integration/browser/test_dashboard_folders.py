@@ -6,7 +6,7 @@ from urllib.parse import quote
 from harness.client import acl, znode
 from playwright.sync_api import expect
 
-from .dashboard import examine, finish, press
+from .dashboard import examine, finish, press, type_value
 from .team import BOB, MARKUP, ODD, document, open_session, patch
 from .team import enter as enter
 from .team import node as node
@@ -53,7 +53,7 @@ def test_the_rest_of_a_folder_is_shown_and_edited(node, top, enter):
     expect(page.locator("button.leaf")).to_have_text(['{"limit":5}', MARKUP, "20"])
     examine(page, "hidden-part")
     press(page, "Edit as document")
-    page.get_by_role("dialog").get_by_role("textbox").first.fill('{"db": {"pool": 21}}')
+    type_value(page, '{"db": {"pool": 21}}')
     press(page, "Review")
     finish(page, "Save")
     assert document(node, top) == {"db": {"pool": "21"}, "secrets": {"pw": "s3cret"}}

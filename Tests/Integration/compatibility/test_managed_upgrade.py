@@ -38,6 +38,8 @@ def test_a_backup_is_restored(site, faults, release):
     expected = site.unpack(release)
     old, *_, new = site.nodes
     new.run("restore", old.folder / "backups", "--ca", old.data / "ca", *new.place, "-y")
+    # The restored node opens no session for this long.
+    new.configure({"minSessionTimeout": 1000, "maxSessionTimeout": 2000})
     managed.check(new.start(), site.issuer, expected, has_history=False)
     managed.check_changes(new, site.issuer, expected, faults)
 

@@ -270,8 +270,8 @@ def test_a_copy_needs_the_rights_at_both_places(recommended):
 def test_forget_names_the_other_end_of_a_move(running, top):
     succeeded(running.command("mv", f"{top}/config/db", f"{top}/db"))
     for path, other in [(f"{top}/db", f"{top}/config/db"), (f"{top}/config", f"{top}/db")]:
-        assert f"and {other}. They stay" in running.command("forget", path, "--dry-run").stderr
-    assert running.command("forget", top, "--dry-run").stderr == ""
+        assert f"covers {other} too" in succeeded(running.command("forget", path, "--dry-run"))
+    assert "covers" not in succeeded(running.command("forget", top, "--dry-run"))
 
 
 def test_two_subtrees_are_compared(running, top):

@@ -492,12 +492,14 @@ class TestTrouble:
         assert run("ls", "/lost") == "n0000000000\n"
 
     def test_a_refused_write_is_not_applied_by_a_late_copy(self, shared, run):
-        with self.intercepted(run, "rm", "/late") as (command, write):
-            assert command.wait(30) == NOT_FOUND
+        run("create", "/late")
+        with self.intercepted(run, "create", "/late") as (command, write):
+            assert command.wait(30) == CONFLICT
         # The node may have closed the idle connection.
         shared[1].http.close()
-        shared[1].http.put(znode("/late")).expect(201)
+        shared[1].http.delete(znode("/late")).expect(204)
         assert _status_of(write, shared[1]) == 409
+        shared[1].http.get(znode("/late")).expect(404)
 
     def test_slow_work_avoids_a_node_that_hangs(self, run):
         run("set", "/slow", "x")

@@ -216,8 +216,9 @@ def test_a_node_starts_while_an_allowed_folder_is_missing(machine):
         sudo() {{ "$@"; }}
         printf 'backup.directory=/srv/aviary-backups\\nbackup.interval=1s\\n' >>/etc/aviary/aviary.cfg
         {folders.text}
+        systemctl stop aviary
         rm -r /srv/aviary-backups
-        systemctl restart aviary
+        systemctl start aviary
     """)
     wait_ready(machine)
     problems = "journalctl -q -u aviary -p warning -o cat"
