@@ -76,7 +76,12 @@ extension Trial {
         async throws -> Bool
     {
         let kind = places.folders.contains(source) ? places.folders : places.keys + [places.hotKey]
-        let destination = random.pick(kind.filter { hasACLs || $0.hasPrefix(places.top) })
+        let allowed = kind.filter { hasACLs || $0.hasPrefix(places.top) }
+        let hidden = allowed.filter { path in
+            znodes[path] == nil
+                && znodes[path.folder].map { !Client.owner.mayRead(path, $0.acl) } == true
+        }
+        let destination = random.pick(hidden.isEmpty || random.oneIn(2) ? allowed : hidden)
         let rule = random.pick([nil, nil, "inherit", "inherit", "keep"])
         let body =
             #"{"from":"\#(source)","to":"\#(destination)","move":\#(operation == .move)"#

@@ -39,8 +39,11 @@ struct Trial {
     }
 
     mutating func run() async throws {
+        // With few kinds of operation, a long chain such as delete, undo, protect and undo is likelier.
+        let few = Operation.allCases.shuffled(using: &random).prefix(3)
+        let kinds = seed % 2 == 0 ? Operation.weighted : [.set, .protect, .delete] + few + few
         for _ in 0..<50 {
-            let operation = random.pick(Operation.weighted.filter { hasACLs || !$0.needsACLs })
+            let operation = random.pick(kinds.filter { hasACLs || !$0.needsACLs })
             if try await perform(operation) { counts["\(operation)", default: 0] += 1 }
             let watcher = random.pick(Client.watchers)
             try await ask(random.pick(Questions.routes), about: places.any(&random), as: watcher)
