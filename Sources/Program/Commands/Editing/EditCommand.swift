@@ -39,9 +39,13 @@ struct EditCommand: WritingCommand {
         defer { if !isKept { file.remove() } }
         while true {
             do {
+                let start = ContinuousClock.now
                 try file.edit()
                 let saved = try readInput("@" + file.path)
-                guard saved != text else { return Self.reportNoChange() }
+                guard saved != text else {
+                    if start.duration(to: .now) < .seconds(2) { printNotice(Self.waitAdvice) }
+                    return Self.reportNoChange()
+                }
                 guard !saved.isEmpty else {
                     return output(line: "The file is empty, so nothing was changed.")
                 }
@@ -77,6 +81,8 @@ struct EditCommand: WritingCommand {
     }
 
     private static let retypeCode: String = "retype"
+    private static let waitAdvice: String =
+        "the editor has ended at once. If it opens a window, make it wait, as with EDITOR='code --wait'"
 
     private static func reportNoChange() { output(line: "There is nothing to change.") }
 

@@ -24,9 +24,12 @@ struct EditedFile {
         let editor =
             environment("VISUAL") ?? environment("EDITOR")
             ?? (access("/usr/bin/editor", X_OK) == 0 ? "editor" : "vi")
-        // The variable may have options. The file's name stays an argument.
+        // The variable may have options. The file's name stays an argument. Without the trap, dash would
+        // end with a signal that the editor has survived.
         let spawn = SpawnOptions(
-            arguments: ["/bin/sh", "-c", editor + " \"$1\"", "sh", path].map { Array($0.utf8) })
+            arguments: ["/bin/sh", "-c", "trap : INT QUIT; " + editor + " \"$1\"", "sh", path].map {
+                Array($0.utf8)
+            })
         guard case .success(let pid) = Reaper.start(spawn, spawn.arguments[0]) else {
             throw AviaryError(.other, "/bin/sh cannot be started")
         }
