@@ -19,11 +19,14 @@ struct EnvFile {
     init(_ text: String) throws(AviaryError) {
         rest = ArraySlice(text.utf8)
         var budget = DocumentBudget()
+        var lines: [String: Int] = [:]
         while let (name, value) = try next() {
             try budget.count(bytes: value.count, level: 1)
-            guard values.updateValue(value, forKey: name) == nil else {
-                throw syntaxError("\(name) is there twice")
+            if let earlier = lines.updateValue(line, forKey: name), values[name] != value {
+                throw syntaxError(
+                    "\(name) has another value in line \(earlier); remove one of them")
             }
+            values[name] = value
         }
         guard unexpanded.isEmpty else {
             throw AviaryError(
