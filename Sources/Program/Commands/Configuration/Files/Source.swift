@@ -78,7 +78,8 @@ struct Source {
     }
 
     private var unknownFormat: AviaryError {
-        guard source.lowercased().hasSuffix(".toml") else {
+        let suffix = source.split(separator: ".").last?.lowercased() ?? ""
+        guard let converter = Self.converters[suffix] else {
             return AviaryError(
                 .usage,
                 "the format of \(source) is unknown; add --format json, yaml, env, properties, consul or etcd"
@@ -87,11 +88,19 @@ struct Source {
         return AviaryError(
             .usage,
             """
-            \(source): TOML is not supported. Convert it, for example with Python 3.11 or later:
-              python3 -c 'import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))' < FILE |
+            \(source): \(suffix.uppercased()) is not supported. Convert it, for example with Python 3.11 or later:
+              python3 -c '\(converter)' < FILE |
                 aviary apply PATH - --format json -y
             """)
     }
+
+    /// Python programs that turn a file with this suffix into JSON.
+    private static let converters: [String: String] = [
+        "toml":
+            "import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))",
+        "ini":
+            "import configparser, json, sys; p = configparser.RawConfigParser(); p.optionxform = str; p.read_file(sys.stdin); print(json.dumps({s: dict(p[s]) for s in p.sections()}))",
+    ]
 
     private func withSourceInErrors<Content>(_ parse: () throws -> Content) throws(AviaryError)
         -> Content
