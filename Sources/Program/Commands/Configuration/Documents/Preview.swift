@@ -120,17 +120,19 @@ struct Preview {
             // The output often ends in the log of a deployment.
             let isHidden =
                 change["protected"] == .bool(true) && !(old + new).isEmpty && !showProtected
+            let remark = Self.hasOwnQuotes(change["new"]) ? " (the quotes belong to the value)" : ""
             switch change[cell: "op"] {
-            case "set" where change["notes"] != nil && old == new: break
+            case "set" where change["notes"] != nil && old == new && remark.isEmpty: break
             case let name where isHidden || namesOnly:
                 output(
                     line:
                         "\(["create": "+", "delete": "-"][name] ?? "~") \(path)\(isHidden ? " (protected)" : "")"
                 )
-            case "create": output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)))
+            case "create":
+                output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)) + remark)
             case "delete": output(line: "- " + path + (old.isEmpty ? "" : " = " + oneLine(old)))
             case "acl": output(line: "~ \(path): \(acl)")
-            default: Self.show(path, from: old, to: new, mark: change.typeChange)
+            default: Self.show(path, from: old, to: new, mark: change.typeChange + remark)
             }
             for entry in change[all: "notes"] where !changed.contains(entry[cell: "path"]) {
                 let names: [Substring?: String] = [
@@ -144,6 +146,12 @@ struct Preview {
                         + (becomes.map { "becomes " + $0 } ?? "is no longer \(was ?? "escaped")"))
             }
         }
+    }
+
+    /// A preview also puts a string such as `1234` in quotes, so the two would look alike.
+    private static func hasOwnQuotes(_ value: JSONValue?) -> Bool {
+        guard case .string(let text)? = value, text.count >= 2 else { return false }
+        return text.first == text.last && "\"'".utf8.contains(text[0])
     }
 
     private static func show(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
