@@ -26,6 +26,10 @@ struct FileTests {
             "---\n---\na: &x {b: 1, c: 1}\nd: {<<: *x, c: 2}\n---",
             #"{"a":{"b":1,"c":1},"d":{"b":1,"c":2}}"#
         ),
+        (
+            "a: 1e-3\nb: 1.5e+3\nc: !!float 61e9540\nd: [!!float 1E5]\ne: '0e12345'",
+            #"{"a":1e-3,"b":1.5e+3,"c":61e9540,"d":[1E5],"e":"0e12345"}"#
+        ),
         ("e:\n  .: {x: y}", #"{"e":{".":{"x":"y"}}}"#),
     ])
     func `YAML keeps its types, also when it is written and read again`(text: String, json: String)
@@ -49,6 +53,7 @@ struct FileTests {
             ("pw: *swordfish", "in quotes"), ("pw: \"swordfish\n", "from line 1"),
             ("a: 1\ndebug: no", "line 2: yes, no"),
             ("mode: 0644\nn: 1_000", "line 1, 2: a value such as"),
+            ("rev: 61e9540\nold: [0e12345]\nmode: 0o17", "line 1, 2, 3: a value such as"),
             ("a: 1\nb: \u{1}", "line 2"), ("a: &a [*a]", "no anchor"),
             ("l:\n- &a0 x\n\(chain)", "too deeply"), ("a0: &a0 x\n\(doubling)*a30 : v", "at most"),
         ] as [(String, String)])
@@ -68,6 +73,30 @@ struct FileTests {
         #expect(
             try YAMLFile.read(YAMLWriter().text(of: document)).document == document
         )
+    }
+
+    @Test func `a text with several lines is a block, if that reads back the same`() throws {
+        let pem = try Document(json: Array(#"{"tls":{"ca":"---A\n\nb: #c\n"},"z":["a\n b"]}"#.utf8))
+        #expect(
+            YAMLWriter().text(of: pem)
+                == "tls:\n  ca: |\n    ---A\n\n    b: #c\nz:\n  - |-\n    a\n     b")
+        let pieces = ["a", "\n", " ", "\t", "\r", "#", "---", "\u{85}", "\u{301}"]
+        var texts = [""]
+        for _ in 0..<4 { texts = texts.flatMap { text in pieces.map { text + $0 } } }
+        for text in texts where text.utf8.contains(0x0A) {
+            let bytes = Array(text.utf8)
+            let document = Document(children: [
+                .init([0x61], Document(JSONValue.array([.string(bytes)]).encoded, kind: .literal)),
+                .init([0x62], Document(bytes)),
+            ])
+            #expect(try YAMLFile.read(YAMLWriter().text(of: document) + "\n").document == document)
+        }
+    }
+
+    @Test func `a variable may be repeated only with its value`() throws {
+        #expect(try EnvFile("A=1\nB='x y'\nA=1\nexport B=x y").values.count == 2)
+        let error = #expect(throws: AviaryError.self) { try EnvFile("A=1\nB=2\nA=3\n") }
+        #expect(error?.description.hasPrefix("line 3: A has another value in line 1") == true)
     }
 
     @Test func `the other formats`() throws {

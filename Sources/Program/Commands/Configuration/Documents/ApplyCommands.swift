@@ -3,6 +3,7 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
+import Text
 
 /// What `diff` and `apply` compare.
 struct SourceOptions: ParsableArguments {
@@ -18,7 +19,7 @@ struct SourceOptions: ParsableArguments {
             "The format, if the name of the file does not tell it. consul and etcd are their dumps."
     ) var format: SourceFormat?
     /// Scripts may state the only way to write.
-    @Option(help: .hidden) var values: Document.Values?
+    @Option(help: .hidden) var values: String?
     @Option(
         help: .init(
             "Which document to read in each YAML or .properties file that has several, from 1.",
@@ -33,9 +34,10 @@ struct SourceOptions: ParsableArguments {
         if source.count(where: { $0 == "-" }) > 1 {
             throw ValidationError("Only one source can be standard input.")
         }
-        if values == .text {
+        if let values, values != "exact" {
             throw ValidationError(
-                "--values text is only for reading. A write keeps the types of its source.")
+                "A write keeps the types of its source, so --values can only be exact. The view text is only for reading."
+            )
         }
     }
 
@@ -161,12 +163,16 @@ struct DiffCommand: ClientCommand {
             }
             return path
         }
-        if znode?["stat"] != nil {
-            printNotice(
-                "\(name) is both a folder and a znode, and this reads the folder. For the znode, pipe `aviary get -r` into `aviary diff PATH - --prune`"
-            )
-        }
-        return nil
+        // Nobody compares a subtree with itself.
+        guard znode?["stat"] != nil, path != source.path.path else { return nil }
+        let (other, top) = ("\(path)".quotedForShell, source.path.text.quotedForShell)
+        throw AviaryError(
+            .usage,
+            """
+            \(path) is both a folder of this machine and a znode. Name one of them:
+              aviary diff \(top) \(other)/.
+              aviary get -r \(other) | aviary diff \(top) - --prune
+            """)
     }
 }
 

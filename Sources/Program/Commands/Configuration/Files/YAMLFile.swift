@@ -7,7 +7,7 @@ struct YAMLFile {
         case boolean =
             "yes, no, on and off are booleans for some readers of YAML, and text for others; write true or false, or add quotes"
         case number =
-            "a value such as 0644, 1_000 or .inf is a number for some readers of YAML, and text for others; write a decimal number, or add quotes"
+            "a value such as 0644, 1_000, 61e9540 or .inf is a number for some readers of YAML, and text for others; write a decimal number, or add quotes"
     }
 
     private var budget = DocumentBudget()
@@ -118,6 +118,9 @@ struct YAMLFile {
             if ["true", "True", "TRUE", "false", "False", "FALSE"].contains(text) {
                 return .number(text.lowercased())
             }
+            if node.tag == nil, Self.mayBeHash(text) {
+                doubtful[.number, default: []].insert(node.line)
+            }
             if JSONParser.isLiteral(Array(text.utf8)) { return .number(text) }
             if let number = Self.decimal(text) { return .number(number) }
             if let doubt = Self.doubt(about: text) {
@@ -125,6 +128,14 @@ struct YAMLFile {
             }
             return .text(text)
         }
+    }
+
+    /// Whether the text has the form of `61e9540` or `0o17`. Only YAML 1.2 takes these for numbers, and
+    /// their authors rarely do.
+    private static func mayBeHash(_ text: String) -> Bool {
+        let parts = text.utf8.split(omittingEmptySubsequences: false) { !(0x30...0x39 ~= $0) }
+        guard parts.count == 2, !parts.contains(where: \.isEmpty) else { return false }
+        return text.utf8[parts[0].endIndex] | 0x20 == UInt8(ascii: "e") || text.hasPrefix("0o")
     }
 
     /// JSON's form of `0x1F`, `0o17`, `+1`, `.5` or `5.`; nil for any other text.
