@@ -69,6 +69,9 @@ package struct TreeDifference: Sendable {
     /// Znodes that exist in both trees and are not created again, but have a different ACL in the
     /// target.
     package private(set) var acl: [Entry] = []
+    /// For each new folder without a stated ACL, the top of the chain of such folders that leads to it.
+    /// They all get the same ACL, so a deep tree needs no search through its levels.
+    private var firstHeirs: [ZnodeID: ZnodeID] = [:]
 
     /// Compares a subtree in two trees.
     ///
@@ -118,6 +121,11 @@ package struct TreeDifference: Sendable {
         guard let current = pair.first else {
             if parent?.reason == .ephemeral || parent?.reason == .belowEphemeral {
                 return leaveUnchanged(entry, .belowEphemeral)
+            }
+            if let target = pair.second, targetTree.stat(of: target).numChildren > 0,
+                statedACL(of: target).isEmpty
+            {
+                firstHeirs[target] = parent?.target.flatMap { firstHeirs[$0] } ?? target
             }
             writes.append(entry)
             return entry
@@ -250,7 +258,7 @@ package struct TreeDifference: Sendable {
     /// new znode gets the one that its parent has afterwards.
     package func targetACL(of entry: Entry) -> [ACL] {
         var (current, target) = (entry.current, entry.target)
-        while let znode = target {
+        while let znode = target.map({ firstHeirs[$0] ?? $0 }) {
             if case let stated = statedACL(of: znode), !stated.isEmpty,
                 current == nil || znode == entry.target || replacesACLs
             {
