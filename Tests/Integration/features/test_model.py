@@ -217,7 +217,9 @@ class Player:
         path = self.path()
         world = {"scheme": "world", "id": "anyone", "perms": ["read", "write", "create", "delete"]}
         own = {"scheme": "ip", "id": "127.0.0.1", "perms": [*world["perms"], "admin"]}
-        answer = self.http.put(acl(path), self.random.choice([[own], [world, own]]))
+        # A rollback must not take a value out from under an ACL, so /kept stays open.
+        other = [own, world] if path.startswith("/kept") else [own]
+        answer = self.http.put(acl(path), self.random.choice([other, [world, own]]))
         if path not in self.model.nodes:
             answer.expect(404)
             return

@@ -87,7 +87,8 @@ class OnCall:
         milliseconds = int((time.time() - self._incident_began) * 1000)
         history = self.prometheus.query(f'ALERTS{{alertstate="firing"}}[{milliseconds}ms]')
         fired = {_key(series["metric"]) for series in history}
-        assert {key for key in fired if key[0] not in may_have_fired} == set(self._active_since)
+        unexcused = {key for key in fired if key[0] not in may_have_fired}
+        assert unexcused == set(self._active_since), unexcused ^ set(self._active_since)
         self._incident_began = time.time()
         self._active_since = {}
 
