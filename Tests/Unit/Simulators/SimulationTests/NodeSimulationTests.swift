@@ -40,7 +40,7 @@ import Testing
     @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes a minute"))
     func `a lossy leader that still commits holds up no follower's writes`() async throws {
         let outcome = await onOwnThread {
-            Result { () throws(PropertyViolation) in try SeedRunner(only: .lossyLeaders).run(2_760)
+            Result { () throws(PropertyViolation) in try SeedRunner().run(700_000_001_543)
             }
         }
         let broken = try outcome.get().broken
