@@ -47,8 +47,8 @@ SHOWN_BY = {
     "WriteSummary+Text.swift": ("history",),
     "YAMLFile.swift": ("diff", "apply"),
 }
-# Options of curl, etcdctl, systemctl and Helm, and texts in which "aviary" begins no command.
-NOT_OURS = {"--data-binary", "--keys-only", "--now", "--quiet", "--set"}
+# Options of other programs, such as curl, and texts in which "aviary" begins no command.
+NOT_OURS = {"--data-binary", "--keys-only", "--now", "--quiet", "--set", "--wait"}
 NOT_OURS |= {f"aviary {word}" for word in ("env", "keeps", "peer", "session", "works")}
 
 

@@ -7,6 +7,9 @@ import Text
 
 /// What `diff` and `apply` compare.
 struct SourceOptions: ParsableArguments {
+    /// Only `exact` is allowed. The others are known so that their refusal can name it.
+    enum StatedValues: String, CaseIterable, ExpressibleByArgument { case exact, text, json }
+
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(
         help:
@@ -19,7 +22,7 @@ struct SourceOptions: ParsableArguments {
             "The format, if the name of the file does not tell it. consul and etcd are their dumps."
     ) var format: SourceFormat?
     /// Scripts may state the only way to write.
-    @Option(help: .hidden) var values: String?
+    @Option(help: .hidden) var values: StatedValues?
     @Option(
         help: .init(
             "Which document to read in each YAML or .properties file that has several, from 1.",
@@ -34,7 +37,7 @@ struct SourceOptions: ParsableArguments {
         if source.count(where: { $0 == "-" }) > 1 {
             throw ValidationError("Only one source can be standard input.")
         }
-        if let values, values != "exact" {
+        if let values, values != .exact {
             throw ValidationError(
                 "A write keeps the types of its source, so --values can only be exact. The view text is only for reading."
             )
