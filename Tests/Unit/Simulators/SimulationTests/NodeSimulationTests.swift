@@ -48,6 +48,18 @@ import Testing
         #expect(broken?.contains("loses packets") != false)
     }
 
+    /// The winner of an election syncs its files twice before it leads. If each round takes just less than
+    /// the others wait for it, they keep it, and the two rounds together miss the limit.
+    @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes a minute"))
+    func `a new leader with a slow disk holds up no writes`() async throws {
+        let outcome = await onOwnThread {
+            Result { () throws(PropertyViolation) in try SeedRunner().run(700_000_004_497) }
+        }
+        let broken = try outcome.get().broken
+        withKnownIssue("docs/guides/guarantees.md names this case") { #expect(broken == nil) }
+        #expect(broken?.contains("no write succeeds") != false)
+    }
+
     @Test(.enabled(if: getenv("AVIARY_TEST_MORE") != nil, "takes a minute"))
     func `a seed always gives the same trace`() async throws {
         let traces = await onOwnThread {
