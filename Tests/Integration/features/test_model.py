@@ -19,6 +19,8 @@ SECONDS = float(os.environ.get("AVIARY_MODEL_SECONDS", 60))
 # Few, so that they meet. Ephemerals stay out of what is rolled back: they do not come back.
 NAMES = ["a", "b", "c", "d"]
 TOPS = ["/kept", "/sessions"]
+WORLD = {"scheme": "world", "id": "anyone", "perms": ["read", "write", "create", "delete"]}
+OWN = {"scheme": "ip", "id": "127.0.0.1", "perms": [*WORLD["perms"], "admin"]}
 
 
 @dataclass
@@ -214,12 +216,10 @@ class Player:
             self.model.commit(answer.zxid, events)
 
     def set_acl(self):
-        path = self.path()
-        world = {"scheme": "world", "id": "anyone", "perms": ["read", "write", "create", "delete"]}
-        own = {"scheme": "ip", "id": "127.0.0.1", "perms": [*world["perms"], "admin"]}
-        # A rollback must not take a value out from under an ACL, so /kept stays open.
-        other = [own, world] if path.startswith("/kept") else [own]
-        answer = self.http.put(acl(path), self.random.choice([other, [world, own]]))
+        self.give_acl(self.path(), self.random.choice([[OWN], [WORLD, OWN]]))
+
+    def give_acl(self, path, entries):
+        answer = self.http.put(acl(path), entries)
         if path not in self.model.nodes:
             answer.expect(404)
             return
@@ -234,8 +234,18 @@ class Player:
         body = {"to": moment, "path": "/kept"}
         # What a member shows that is behind is not the difference of now.
         http = self.http
-        http.get(znode("/"), Aviary_Min_Zxid=self.model.states[-1][0]).expect(200)
-        dry = http.post("/v1/rollbacks", {**body, "dryRun": True}).expect(200)
+        closed = set()
+        while True:
+            http.get(znode("/"), Aviary_Min_Zxid=self.model.states[-1][0]).expect(200)
+            dry = http.post("/v1/rollbacks", {**body, "dryRun": True})
+            if dry.status == 200:
+                break
+            # A value from under an ACL returns only into a znode that is closed too.
+            dry.problem(409, "open-acl")
+            path = dry.json["path"]
+            assert path in self.model.nodes and path not in closed
+            closed.add(path)
+            self.give_acl(path, [OWN])
         answer = self.http.post("/v1/rollbacks", body, If_Match=dry.etag).expect(200)
         zxid, events, model = answer.json["zxid"], [], self.model
         now = {"/kept", *model.below("/kept")}
