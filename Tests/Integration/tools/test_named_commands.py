@@ -47,8 +47,8 @@ SHOWN_BY = {
     "WriteSummary+Text.swift": ("history",),
     "YAMLFile.swift": ("diff", "apply"),
 }
-# Options of other programs, such as curl, and texts in which "aviary" begins no command.
-NOT_OURS = {"--data-binary", "--keys-only", "--now", "--quiet", "--set", "--wait"}
+# Options of curl, etcdctl, systemctl and Helm, and texts in which "aviary" begins no command.
+NOT_OURS = {"--data-binary", "--keys-only", "--now", "--quiet", "--set"}
 NOT_OURS |= {f"aviary {word}" for word in ("env", "keeps", "peer", "session", "works")}
 
 
@@ -181,6 +181,7 @@ def test_messages_name_only_commands_and_options_that_exist(root):
             mentions += len(COMMAND.findall(message))
             wrong = set(mistakes(message, root, own, shown_by)) - NOT_OURS
             found |= {f"{file.name}: {each}" for each in wrong}
+    found.remove("EditCommand.swift: --wait")  # An editor's option.
     assert mentions > 300
     assert not found, "\n".join(sorted(found))
 
