@@ -30,7 +30,7 @@ export function protectionNotice(acl) {
   if (!protects(acl)) return null
   const sentence = (/** @type {string} */ permission, /** @type {string} */ start) => {
     const rights = acl.filter(({ scheme, perms }) => scheme === 'right' && perms.includes(permission)).map(({ id }) => id)
-    // Whoever may write a subtree may read it.
+    // The right to write a subtree includes the right to read it.
     const lowest = rights.filter(id => id.startsWith('read:') || !rights.includes(id.replace(/^\w+/, 'read')))
     return lowest.length > 0 && [` ${start} needs the right `, lowest.map((id, index) => [index ? ' or ' : '', h('code', id)]), '.']
   }

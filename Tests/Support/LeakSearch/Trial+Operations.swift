@@ -23,7 +23,7 @@ extension Trial {
             let request = Request(.put, "/v1/znodes\(key)?parents=true", newMark().text)
             return try await write(request, "set", as: client).isSuccess
         case .create:
-            // Half of the time, somebody protects a value that they had stored openly.
+            // Half of the time, the protected znode gets a value that was stored openly before.
             let isKnown = random.oneIn(2) && lastMarks[key].map(secrets[1].marks.contains) == false
             let mark = isKnown ? lastMarks[key] ?? newMark() : newMark()
             let body =

@@ -21,7 +21,7 @@ extension [ACL] {
         guard other.protects, self != other else { return [] }
         let known = Set(other.lazy.filter { $0.permissions.contains(.read) }.map(\.identity))
         return (isEmpty ? ACL.open : self).filter { entry in
-            // Whoever has a right has the lower ones too.
+            // A right includes the lower ones.
             let implied = Right(entry.identity)?.included.map(\.identity) ?? [entry.identity]
             return entry.permissions.contains(.read) && known.isDisjoint(with: implied)
         }

@@ -166,7 +166,7 @@ struct DiffCommand: ClientCommand {
             }
             return path
         }
-        // Nobody compares a subtree with itself.
+        // A subtree never differs from itself, so the same name twice means the folder.
         guard znode?["stat"] != nil, path != source.path.path else { return nil }
         let (other, top) = ("\(path)".quotedForShell, source.path.text.quotedForShell)
         throw AviaryError(
