@@ -32,13 +32,16 @@ final class LostRevocations: Sendable {
         self.logger = logger
     }
 
-    func repeatAll(in folders: [String]) async {
+    /// - Returns: False if the node cannot try yet, because it has no leader.
+    func repeatAll(in folders: [String]) async -> Bool {
         for folder in folders where !settled.withLock({ $0.contains(folder) }) {
-            guard node.status.isSynchronized, let lineage = node.served.lineage else { return }
+            guard node.status.isSynchronized, let lineage = node.served.lineage else {
+                return false
+            }
             do {
                 if try !disk.exists(folder + "/" + Self.doneName) {
                     if let lost = try read(folder, for: lineage) {
-                        guard try await store(lost, from: folder) else { return }
+                        guard try await store(lost, from: folder) else { continue }
                     }
                     try disk.write([], as: Self.doneName, in: folder)
                 }
@@ -49,6 +52,7 @@ final class LostRevocations: Sendable {
             }
             settled.withLock { _ = $0.insert(folder) }
         }
+        return true
     }
 
     /// Nil if the folder has no access list of this ensemble's family.

@@ -13,6 +13,7 @@ final class LostWritesMonitor: Sendable {
     private let dataDirectory: String
     private let logger: Logger
     private let folders: Mutex<[String]> = Mutex([])
+    private let announced: Mutex<[String]> = Mutex([])
     private let hasFailed: Atomic<Bool> = Atomic(false)
 
     init(dataDirectory: String, logger: Logger) {
@@ -21,7 +22,15 @@ final class LostWritesMonitor: Sendable {
     }
 
     var found: [String] { folders.withLock { $0 } }
-    var remarks: [MemberSetUp.Remark] { found.map { .init(.writesSetAside, $0.quotedForShell) } }
+    var remarks: [MemberSetUp.Remark] {
+        announced.withLock { $0 }.filter(found.contains).map {
+            .init(.writesSetAside, $0.quotedForShell)
+        }
+    }
+
+    /// A notice tells the operator to delete its folder. So it waits until the node has looked there for
+    /// revocations, which also writes into the folder.
+    func announce(_ folders: [String]) { announced.withLock { $0 = folders } }
 
     func scan() {
         do {

@@ -85,7 +85,8 @@ final class MemberBackgroundTasks: Sendable {
         }
         let revocations = LostRevocations(node: data.node, logger: logger)
         tasks.start(pause: .milliseconds(500), of: losses) {
-            await revocations.repeatAll(in: $0.found)
+            let folders = $0.found
+            if await revocations.repeatAll(in: folders) { $0.announce(folders) }
         }
         tasks.start(pause: .milliseconds(250), of: self) {
             guard $0.members.isCopy else { return }
