@@ -78,6 +78,11 @@ struct DocumentDifference {
     }
     var storesNull: Bool { changesOfValues.contains { $0.new?.kind == .null } }
 
+    /// Another state of the document with these changes. It must have no conflict.
+    func applied(to present: Document) -> Document {
+        changes.reduce(present) { $0.replacing($1.names[...], with: $1.new) }
+    }
+
     /// The merge patch that makes these changes, and no others.
     var patch: Document { Self.patch(changes[...], level: 0) }
 
@@ -108,5 +113,12 @@ extension Document {
 
     fileprivate func member(at names: [[UInt8]]) -> Document? {
         names.reduce(self as Document?) { $0?.member($1) }
+    }
+
+    fileprivate func replacing(_ names: ArraySlice<[UInt8]>, with new: Document?) -> Document {
+        guard let name = names.first else { preconditionFailure("the top stays an object") }
+        let content = names.count == 1 ? new : self[name]?.replacing(names.dropFirst(), with: new)
+        return Document(
+            members: members.filter { $0.name != name } + (content.map { [Child(name, $0)] } ?? []))
     }
 }

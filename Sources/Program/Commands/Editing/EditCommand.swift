@@ -93,12 +93,6 @@ struct EditCommand: WritingCommand {
         return ["", "y", "yes"].contains(readLine()?.lowercased())
     }
 
-    private func conflict(of keys: [String]) -> AviaryError {
-        AviaryError(
-            .conflict, code: .preconditionFailed,
-            "nothing was changed, because another client has changed \(shortList(keys)) meanwhile")
-    }
-
     private func saveValue(in file: EditedFile, replacing old: [UInt8], _ client: EnsembleClient)
         async throws(AviaryError)
     {
@@ -112,7 +106,7 @@ struct EditCommand: WritingCommand {
         guard new != old else { return Self.reportNoChange() }
         guard let present = try await DocumentKey.read([path.path], client)?.first,
             let version = present["stat"]?["version"]?.integer, present.znodeValue ?? [] == old
-        else { throw conflict(of: ["\(path.path)"]) }
+        else { throw .editConflict(of: ["\(path.path)"]) }
         let write = ValueWrite(
             path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype)
         let done = try await write.send(new, client).answer
@@ -141,23 +135,9 @@ struct EditCommand: WritingCommand {
         }
         let difference = DocumentDifference(from: before.document, to: edited.document)
         guard !difference.changes.isEmpty else { return Self.reportNoChange() }
-        guard !difference.deletes || !difference.storesNull else {
-            throw AviaryError(
-                .usage,
-                "one edit cannot both delete keys and make others null. A key without a value is null; write '' for an empty text"
-            )
-        }
-        let request = Request(
-            .PATCH, "/v1/documents", path.path,
-            ["values": "exact", "prune": difference.storesNull ? "false" : nil]
-        ).with(body: difference.patch.json())
-        // The plan fails if one of its keys changes after the dry run. Earlier changes are found here.
-        let planned = try await client.send(request.with(parameter: "dryRun", "true").repeatable())
-        let conflicts = difference.conflicts(
-            base: base, present: try await client.document(at: path.path, omitsParts: omitsParts))
-        guard conflicts.isEmpty else {
-            throw conflict(of: conflicts.map { $0.label(below: path.path) })
-        }
+        let (planned, write) = try await DocumentEdit(
+            path: path.path, base: base, omitsParts: omitsParts, difference: difference
+        ).plan(client)
         let shownChanges = Preview(answer: try planned.json(), options: preview)
         guard retype || shownChanges.retypedKeys.isEmpty else {
             throw AviaryError(
@@ -167,9 +147,6 @@ struct EditCommand: WritingCommand {
         }
         shownChanges.show()
         guard !shownChanges.isEmpty else { return Self.reportNoChange() }
-        let tag = try ConfirmedChange.Approval.plan.tag(of: planned)
-        show(
-            edit: try await client.send(request.with(header: "If-Match", tag).fenced().once()),
-            asJSON: false)
+        show(edit: try await client.send(write), asJSON: false)
     }
 }

@@ -2,16 +2,23 @@ import AviaryKit
 import JSON
 import Jute
 
+extension Request {
+    static func document(at path: ZnodePath, omitsParts: Bool) -> Request {
+        Request(
+            .GET, "/v1/documents", path,
+            [
+                "consistency": "linearizable", "values": "exact",
+                "protected": omitsParts ? "omit" : nil,
+            ])
+    }
+}
+
 extension EnsembleClient {
     /// The present state of a subtree, with its types.
     func document(at path: ZnodePath, omitsParts: Bool = false) async throws(AviaryError)
         -> Document
     {
-        let parameters: KeyValuePairs<String, String?> = [
-            "consistency": "linearizable", "values": "exact",
-            "protected": omitsParts ? "omit" : nil,
-        ]
-        return try Document(await send(Request(.GET, "/v1/documents", path, parameters)))
+        try Document(await send(.document(at: path, omitsParts: omitsParts)))
     }
 
     /// The same for people. If some protected parts are hidden from them, all are left out.
