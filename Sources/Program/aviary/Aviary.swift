@@ -91,19 +91,16 @@ enum Program {
             help, isComplete: CommandLine.arguments.dropFirst().first == "help")
     }
 
-    private static func warnOfRepeatedOptions(
+    private static func refuseRepeatedOptions(
         in arguments: [String], of command: any ParsableCommand.Type
-    ) {
+    ) throws {
         let repeated = RepeatedOptions(in: arguments)
         guard repeated.arePossible else { return }
-        let warnings: [String]
-        do {
-            let table = try ValueOption.table(of: command, spellings: repeated.spellings)
-            warnings = repeated.warnings(for: table)
-        } catch {
-            warnings = ["cannot check for repeated options: \(error)"]
-        }
-        for warning in warnings { writeLine("aviary: warning: \(warning)", to: STDERR_FILENO) }
+        let mistakes = repeated.mistakes(
+            for: try ValueOption.table(of: command, spellings: repeated.spellings))
+        if mistakes.isEmpty { return }
+        for mistake in mistakes { writeLine("aviary: \(mistake)", to: STDERR_FILENO) }
+        throw ExitCode.validationFailure
     }
 
     /// Like ArgumentParser's `main`, which would repeat the control characters of a wrong argument.
@@ -111,7 +108,7 @@ enum Program {
         let arguments = Array(CommandLine.arguments.dropFirst())
         do {
             var command = try await Aviary.asyncParseAsRoot()
-            warnOfRepeatedOptions(in: arguments, of: type(of: command))
+            try refuseRepeatedOptions(in: arguments, of: type(of: command))
             guard var waiting = command as? any AsyncParsableCommand else {
                 return try command.run()
             }

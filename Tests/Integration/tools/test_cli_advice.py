@@ -17,30 +17,24 @@ def sentence(page, part):
     return found
 
 
-def test_a_repeated_option_warns_once_and_its_last_value_counts(tmp_path):
-    def run(*arguments):
-        env = {"HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path)}
-        ended = aviary.run("context", *arguments, env=env)
-        assert ended.returncode == 0, ended
-        return ended
-
+def test_an_option_with_two_values_is_refused(tmp_path):
     first, last = (f"127.0.0.1:{free_port()}" for _ in range(2))
     options = ("-e", first, f"--endpoints={last}", "--token", "hush", "--token", "other")
-    ended = run("run", *options, "--", "sh", "-e", "-e", "-c", "echo $AVIARY_ENDPOINTS")
-    assert ended.stdout == f"{last}\n"
+    env = {"HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path)}
+    ended = aviary.run("context", "run", *options, "--", "echo", "started", env=env)
+    assert (ended.returncode, ended.stdout) == (64, "")
     assert ended.stderr.splitlines() == [
-        f"aviary: warning: only the last --endpoints counts. Ignored: '{first}'."
+        f"aviary: --endpoints takes one value, but has 2: '{first}', '{last}'."
         " For several values, write --endpoints a,b,c",
-        "aviary: warning: only the last --token counts. Ignored: 1 value that may be secret",
+        "aviary: --token takes one value, but has 2. Keep one of them",
     ]
 
 
-def test_a_second_audience_gets_one_warning():
-    nowhere = ("-e", f"127.0.0.1:{free_port()}", "--timeout", "100ms")
-    audiences = ("--audience", "a", "--audience", "b")
-    ended = aviary.run("access", "trust", "k8s", "--kubernetes", *audiences, *nowhere)
-    assert ended.returncode == 69
-    assert ended.stderr.count("only the last --audience") == 1
+def test_a_second_check_is_refused():
+    checks = ("--check-command", "false", "--check-command", "true")
+    ended = aviary.run("register", "/web/a", "x", *checks, "-e", f"127.0.0.1:{free_port()}")
+    assert ended.returncode == 64
+    assert "--check-command 'A && B'" in ended.stderr
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,6 @@
 import Text
 
-/// Finds the values that a command ignores because their option comes again. The last value counts,
-/// since a wrapper's default is overridden in this way.
+/// Finds the options that have two different values. The parser would silently use the last one.
 struct RepeatedOptions {
     /// The arguments before `--`. The others are values, or belong to a child program.
     private let words: ArraySlice<String>
@@ -19,8 +18,8 @@ struct RepeatedOptions {
         return Set(spellings).count < spellings.count || spellings.contains(where: letters.contains)
     }
 
-    /// One warning for each option that loses a value, in the order of the table.
-    func warnings(for table: [ValueOption]) -> [String] {
+    /// One message for each such option, in the order of the table.
+    func mistakes(for table: [ValueOption]) -> [String] {
         var values: [Int: [String]] = [:]
         var rest = words
         while let word = rest.popFirst() {
@@ -34,7 +33,7 @@ struct RepeatedOptions {
             }
         }
         return values.sorted { $0.key < $1.key }.compactMap { row, values in
-            Self.warning(for: table[row], values: values)
+            Self.mistake(for: table[row], values: values)
         }
     }
 
@@ -52,22 +51,14 @@ struct RepeatedOptions {
         long == "--limit" ? "-n" : String(long.dropFirst().prefix(2))
     }
 
-    private static func warning(for option: ValueOption, values: [String]) -> String? {
-        guard !option.isRepeating, let last = values.last else { return nil }
-        var seen: Set<String> = [last]
-        let ignored = values.filter { seen.insert($0).inserted }
-        guard !ignored.isEmpty else { return nil }
-        var descriptions = option.mayBeSecret ? [] : ignored.compactMap(quoted)
-        let hidden = ignored.count - descriptions.count
-        if hidden > 0 {
-            descriptions.append(
-                hidden == 1 ? "1 value that may be secret" : "\(hidden) values that may be secret")
-        }
-        let sentences = [
-            "only the last \(option.names[0]) counts",
-            "Ignored: " + descriptions.joined(separator: ", "), option.advice,
-        ]
-        return sentences.compactMap(\.self).joined(separator: ". ")
+    private static func mistake(for option: ValueOption, values: [String]) -> String? {
+        var seen: Set<String> = []
+        let different = values.filter { seen.insert($0).inserted }
+        guard !option.isRepeating, different.count > 1 else { return nil }
+        let shown = option.mayBeSecret ? [] : different.compactMap(quoted)
+        let list = shown.count == different.count ? ": " + shown.joined(separator: ", ") : ""
+        return "\(option.names[0]) takes one value, but has \(different.count)\(list). "
+            + (option.advice ?? "Keep one of them")
     }
 
     /// A value on one line. A URL ends after its host, because its path or query can hold a key.
