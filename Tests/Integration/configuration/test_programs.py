@@ -140,7 +140,7 @@ def test_habits_in_a_template_from_windows(cli, http, top, render, encoding):
     http.put(znode(top + "/none"), b"false\r\n").expect(201)
     save("{{=<% %>=}}", "<%#debug%>on<%/debug%><%^none%>{{$value}}<%/none%> <%debug%>")
     assert cli.run(*command, "--strict").stderr == ""
-    assert (cli.folder / "out").read_bytes() == b"{{$value}} false\n\n"
+    assert (cli.folder / "out").read_bytes() == b"{{$value}} false\n"
     save("{{a}}", "{{#pool}}{{.}}{{else}}10{{/pool}}")
     assert "line 2: {{else}}" in cli.run(*command, status=66).stderr
     assert "{{^pool}}" in cli.run(*command, "--no-strict").stderr and cli.text("out") == "1\n\n"

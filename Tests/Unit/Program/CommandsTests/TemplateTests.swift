@@ -34,7 +34,7 @@ struct TemplateTests {
     @Test(arguments: [
         ("{{log.level}} {{db.a.org/tier}} {{db.host}}", "info web h"),
         ("{{#db}}{{log.level}} {{_name}}{{/db}}", "info db"),
-        ("{{#word}}W{{/word}}{{nil}}{{#absent}}{{x}}{{/absent}}", "W"),
+        ("{{#word}}W{{/word}}{{#nil}}{{.}}{{/nil}}{{#absent}}{{x}}{{/absent}}", "W"),
         ("{{=<% %>=}}<% n %>{{n}}<%={{ }}=%>{{{n}}}{{&n}}{{! {{#a }}", "9{{n}}99"),
         ("{{#reversed(hosts)}}{{.}}{{^last()}},{{/last()}}{{/reversed(hosts)}}", "b,a"),
         ("{{uppercased(first(hosts))}}{{count(hosts)}}", "A2"),
@@ -49,8 +49,8 @@ struct TemplateTests {
         ("\n{{db.hots}}", "t: line 2: db.hots has no", true),
         ("{{jsno(db)}}", "t: line 1: {{jsno(db)}} has the unknown function jsno()", true),
         ("{{#hosts._children}}{{x}}{{/hosts._children}}", "t: line 1: x has no", true),
-        ("{{#hosts}}{{/hosts}}", "t: line 1: hosts is a list", false),
-        ("{{#off}}{{/off}}", "t: line 1: off is a string, so it counts as true", false),
+        ("{{#hosts}}{{/hosts}}", "t: line 1: hosts is a list", true),
+        ("{{#off}}{{/off}}", "t: line 1: off is a string, so it counts as true", true),
     ])
     func `a warning names its tag once`(template: String, start: String, failsStrict: Bool) throws {
         let warnings = try render(template, .text).warnings
@@ -66,7 +66,7 @@ struct TemplateTests {
         ("false\nx", "TT"), ("[1,2]\n", "TT"),
     ])
     func `a final line end does not make false true`(value: String, expected: String) throws {
-        let template = try Template("{{#a}}T{{/a}}{{^a}}F{{/a}}{{a}}", file: "t")
+        let template = try Template("{{#a}}T{{/a}}{{^a}}F{{/a}}{{{a}}}", file: "t")
         let document = Document(children: [.init(Array("a".utf8), Document(Array(value.utf8)))])
         for (values, letter) in zip([Document.Values.text, .exact], expected) {
             let result = template.render(document, named: "app", values: values)
@@ -160,8 +160,8 @@ struct TemplateTests {
                 String(repeating: close, count: count), end,
             ].joined()
         }
-        _ = try TemplateTags(nested(100))
-        #expect(throws: AviaryError.self) { try TemplateTags(nested(101)) }
+        _ = try TemplateTags(nested(100), isMarkup: false)
+        #expect(throws: AviaryError.self) { try TemplateTags(nested(101), isMarkup: false) }
     }
 
     @Test func `a JSON value is parsed once`() throws {

@@ -95,7 +95,7 @@ struct RenderCommand: ClientCommand {
     var runsLong: Bool { !follow.once }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let template = try Template(file: template)
+        let template = try Template(file: template, output: file)
         // A wrong folder must end the command now, because later errors are only reported.
         if file != "-" { _ = try NewFile(replacing: file, permissions: 0o600) }
         let inbox = Inbox()
@@ -160,7 +160,7 @@ struct RenderCommand: ClientCommand {
 
     private func reloadTemplate(_ parsed: inout Template) {
         guard template != "-" else { return }
-        do { parsed = try Template(file: template) } catch {
+        do { parsed = try Template(file: template, output: file) } catch {
             printNotice("\(error); keeping the last template")
         }
     }
@@ -179,7 +179,9 @@ struct RenderCommand: ClientCommand {
         if warnings.contains(where: { $0.isError || strict && $0.failsStrict }) {
             throw AviaryError(
                 .notFound,
-                "a tag is wrong, or its value is missing or is not text, so nothing is written. An optional value is {{#x}}{{.}}{{/x}}, and --no-strict leaves a gap"
+                warnings.contains(where: \.isError)
+                    ? "a value would be damaged or leave its place, so nothing is written"
+                    : "a tag is wrong, or its value is missing or does not fit, so nothing is written. An optional value is {{#x}}{{.}}{{/x}}, and --no-strict leaves a gap"
             )
         }
         return Array(text.utf8)

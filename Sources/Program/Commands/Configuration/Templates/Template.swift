@@ -2,7 +2,7 @@ import AviaryKit
 import JSON
 import Mustache
 
-/// A Mustache template for a document. Nothing is escaped.
+/// A Mustache template for a document.
 struct Template: Sendable {
     struct Warning: Hashable, Sendable {
         let text: String
@@ -17,16 +17,21 @@ struct Template: Sendable {
     private let findings: [TemplateTags.Finding]
     private let parsed: MustacheTemplate
 
-    init(file: String) throws(AviaryError) { try self.init(readText(file), file: file) }
+    init(file: String, output: String) throws(AviaryError) {
+        try self.init(readText(file), file: file, output: output)
+    }
 
-    init(_ text: String, file: String) throws(AviaryError) {
+    /// The name of the output tells whether values are escaped for HTML and XML.
+    init(_ text: String, file: String, output: String = "-") throws(AviaryError) {
+        let isMarkup = [".html", ".htm", ".xml"].contains(where: output.lowercased().hasSuffix)
         if text.allSatisfy(\.isWhitespace) { throw AviaryError(.usage, "\(file) is empty") }
         self.file = file
         do {
-            let found = try TemplateTags(text)
+            let found = try TemplateTags(text, isMarkup: isMarkup)
             tags = found.all
             findings = found.findings
-            parsed = try MustacheTemplate(string: "{{%CONTENT_TYPE:TEXT}}\n" + found.numberedText)
+            parsed = try MustacheTemplate(
+                string: "{{%CONTENT_TYPE:\(isMarkup ? "HTML" : "TEXT")}}\n" + found.numberedText)
         } catch let error as MustacheTemplate.ParserError {
             let words = "\(error.error)".map { $0.isUppercase ? " " + $0.lowercased() : "\($0)" }
                 .joined()
@@ -50,7 +55,7 @@ struct Template: Sendable {
         var troubles: [Int: TemplateScope.Trouble] = [:]
         let value = TemplateValue(name: name, content: document, values: values)
         let top = TemplateScope(value: value, outer: [], tags: tags) {
-            if troubles[$0]?.damagesText != true { troubles[$0] = $1 }
+            if troubles[$0]?.isError != true { troubles[$0] = $1 }
         }
         let text = parsed.render(top)
         let presentKeys = Set(findings.compactMap(\.doubt.key)).filter(value.hasKey)
@@ -60,13 +65,13 @@ struct Template: Sendable {
             warnings.append(
                 Warning(
                     text: "\(file): \(finding.place) \(finding.doubt.text)",
-                    failsStrict: finding.doubt.failsStrict || trouble?.damagesText == true))
+                    failsStrict: finding.doubt.failsStrict || trouble != nil))
         }
         warnings += troubles.sorted { $0.key < $1.key }.map { number, trouble in
             Warning(
                 text:
                     "\(file): line \(tags[number].line): \(tags[number].expression) \(trouble.rawValue)",
-                failsStrict: trouble.damagesText, isError: trouble == .notText)
+                failsStrict: true, isError: trouble.isError)
         }
         return (text, warnings)
     }

@@ -11,8 +11,13 @@ struct TemplateScope: MustacheParent {
             "is a list with a final newline, so it counts as one text; its _children loop over it"
         case falseAsText = "is a string, so it counts as true; write false without quotes"
         case notText = "is not text in UTF-8, so it would be damaged"
+        case lineBreak =
+            "has a line break, which would add a line. Put the tag on a line of its own, or use json() or three braces"
+        case leavesQuotes =
+            "has a quote or a backslash, which has a meaning between these quotes. Write json() without the quotes, or use three braces"
 
-        var damagesText: Bool { self == .missing || self == .notText }
+        /// Whether the text is wrong even if gaps are allowed.
+        var isError: Bool { [.notText, .lineBreak, .leavesQuotes].contains(self) }
     }
 
     /// `json`, and what the library has for texts, lists, numbers and the position in a loop.
@@ -49,16 +54,39 @@ struct TemplateScope: MustacheParent {
         {
             report(number, .notText)
         }
-        if let found = result as? TemplateValue ?? argument as? TemplateValue, found.isBareFolder,
-            !tag.isSection, tag.functions.first != "json"
-        {
-            report(number, .missing)
-        }
         if tag.isSection { return section(result, number) }
-        if let list = result as? [TemplateValue] { return TemplateValue.json(of: list) }
-        if (result as? TemplateValue)?.isBinary == true { report(number, .notText) }
-        return (result as? TemplateValue)?.text ?? "\(result)"
+        let found = result as? TemplateValue
+        if found?.isBinary == true { report(number, .notText) }
+        if found?.hasText == false { report(number, .missing) }
+        let text =
+            (result as? [TemplateValue]).map(TemplateValue.json) ?? found?.text ?? "\(result)"
+        return tag.isVerbatim ? text : fitting(text, into: number)
     }
+
+    /// Keeps a value in the place of its tag.
+    private func fitting(_ value: String, into number: Int) -> String {
+        let tag = tags[number]
+        guard !tag.givesJSON else {
+            guard tag.isInMarkup else { return value }
+            // These bytes occur only inside the strings of JSON.
+            return value.unicodeScalars.map { Self.markupInJSON[$0] ?? String($0) }.joined()
+        }
+        let text = value.last == "\n" || value.last == "\r\n" ? String(value.dropLast()) : value
+        let (bytes, quotes) = (text.utf8, tag.surroundings.quotes.compactMap(\.asciiValue))
+        if !tag.surroundings.isAlone, bytes.contains(where: "\r\n".utf8.contains) {
+            report(number, .lineBreak)
+        }
+        // The library escapes whole characters, so it misses a quote that carries an accent.
+        let bare = tag.isInMarkup ? text.filter { $0.utf8.count > 1 }.utf8 : bytes
+        if !quotes.isEmpty, bytes.contains(0x5C) || bare.contains(where: quotes.contains) {
+            report(number, .leavesQuotes)
+        }
+        return text
+    }
+
+    private static let markupInJSON: [Unicode.Scalar: String] = [
+        "<": #"\u003c"#, ">": #"\u003e"#, "&": #"\u0026"#, "'": #"\u0027"#,
+    ]
 
     private func section(_ result: Any, _ number: Int) -> Any {
         if type(of: result) == Bool.self { return result }
@@ -104,7 +132,7 @@ struct TemplateScope: MustacheParent {
             default: return list.transform(function)
             }
         }
-        if let found { return found.text.transform(function) }
+        if let found { return found.applying(function) }
         return (argument as? any MustacheTransformable)?.transform(function)
     }
 }

@@ -13,6 +13,13 @@ struct TemplateTags: Sendable {
         let functions: [String]
         let isSection: Bool
         let line: Int
+        /// For `{{{x}}}` and `{{&x}}`, whose value is neither checked nor escaped.
+        var isVerbatim: Bool = false
+        /// Whether the output is HTML or XML.
+        var isInMarkup: Bool = false
+        var surroundings: TemplateLine.Surroundings = TemplateLine.Surroundings()
+
+        var givesJSON: Bool { functions.last == "json" }
     }
 
     /// A tag as it is written, for messages.
@@ -50,10 +57,14 @@ struct TemplateTags: Sendable {
     private var advice: TemplateAdvice = TemplateAdvice()
     /// The tag that is being read.
     private var place: Place = Place(text: "", line: 1)
+    private var textOfLine: TemplateLine = TemplateLine()
+    private var isMarkup: Bool
 
-    init(_ text: String) throws(AviaryError) {
+    init(_ text: String, isMarkup: Bool) throws(AviaryError) {
+        self.isMarkup = isMarkup
         var rest = text[...]
         while let opening = rest.firstRange(of: advice.start) {
+            textOfLine.add(text: rest[..<opening.lowerBound])
             copy(rest[..<opening.upperBound])
             rest = rest[opening.upperBound...]
             let closer: Substring = rest.first == "=" ? "=" + advice.end : advice.end
@@ -69,6 +80,9 @@ struct TemplateTags: Sendable {
             copy(closer)
         }
         copy(rest)
+        textOfLine.add(text: rest)
+        textOfLine.end()
+        for (number, found) in textOfLine.surroundings { all[number].surroundings = found }
         if let section = open.last { throw unclosed(section) }
     }
 
@@ -93,6 +107,7 @@ struct TemplateTags: Sendable {
             guard words == "%CONTENT_TYPE:TEXT" || words == "%CONTENT_TYPE:HTML" else {
                 throw foreign("is not Mustache; remove it")
             }
+            isMarkup = words.hasSuffix("HTML")
         case ">": throw foreign(Self.noIncludes)
         case "=":
             let pair = content.dropFirst().split(whereSeparator: \.isWhitespace)
@@ -123,13 +138,17 @@ struct TemplateTags: Sendable {
         }
         let expression = String(words.first ?? "")
         let replacement = try sign == "/" ? close(expression) : add(expression, sign: sign)
+        // Only an attribute needs entities in JSON. A script would not decode them.
+        let isScript = sign.isEmpty && all.last?.givesJSON == true && !textOfLine.endsWithQuote
+        if ["", "{", "&"].contains(sign) { textOfLine.add(valueOf: all.count - 1) }
         // The blank keeps the number apart from any delimiter.
-        copy("\(sign)\(replacement) \(content.filter(\.isNewline))")
+        copy("\(isScript ? "&" : sign)\(replacement) \(content.filter(\.isNewline))")
     }
 
     /// - Returns: What the library gets in place of the expression.
     private mutating func add(_ expression: String, sign: String) throws(AviaryError) -> String {
-        let tag = try tag(expression, isSection: ["#", "^", "<", "$"].contains(sign))
+        var tag = try tag(expression, isSection: ["#", "^", "<", "$"].contains(sign))
+        (tag.isVerbatim, tag.isInMarkup) = (sign == "{" || sign == "&", isMarkup)
         // Only the library knows the position in a loop, as in `last()`.
         let replacement = tag.name.isEmpty && !tag.functions.isEmpty ? expression : "\(all.count)"
         if sign == "<" {

@@ -1,4 +1,5 @@
 import JSON
+import Mustache
 
 /// A znode, or a part of its JSON, as a template sees it. Its text is parsed only at the first use.
 final class TemplateValue {
@@ -16,7 +17,22 @@ final class TemplateValue {
 
     var isBinary: Bool { content.value?.withUnsafeBufferPointer(isValidUTF8) == false }
 
-    var isBareFolder: Bool { content.value == nil && !content.children.isEmpty }
+    /// False for `null`, and for a folder without a value of its own.
+    var hasText: Bool { content.value != nil && content.kind != .null }
+
+    /// One of the library's functions, for a value that is no list. Nil if it does not take this type.
+    func applying(_ function: String) -> Any? {
+        if content.isObject || !hasText, ["count", "empty"].contains(function),
+            !hasText || !content.children.isEmpty
+        {
+            return children.transform(function)
+        }
+        guard hasText else { return nil }
+        let number = content.kind == .literal || values == .text ? Int(text) : nil
+        // The library would trap at the ends of the range.
+        let safe = number.flatMap { $0.magnitude < Int.max ? $0 : nil }
+        return safe?.transform(function) ?? text.transform(function)
+    }
 
     var json: String {
         String(decoding: (values == .text ? Self.untyped(content) : content).json(), as: UTF8.self)
