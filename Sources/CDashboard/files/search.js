@@ -53,47 +53,16 @@ async function * pathsWith(wanted, signal, labels) {
 }
 
 /**
- * Whether a whole name fits a pattern in which `*` stands for anything.
- * @param {string} name
- * @param {string} pattern
- */
-function fits(name, pattern) {
-  const [first, ...parts] = pattern.split('*')
-  const last = parts.pop()
-  if (last === undefined) return name === first
-  let end = first.length
-  for (const part of parts) {
-    const start = name.indexOf(part, end)
-    if (start < 0) return false
-    end = start + part.length
-  }
-  return name.startsWith(first) && name.slice(end).endsWith(last)
-}
-
-/**
- * The node finds the last name of a text such as `db/host`. The folders before it are compared here.
  * @param {string} text
  * @param {AbortSignal} signal
  * @returns {Promise<unknown[]>}
  */
 async function searchPaths(text, signal) {
-  const patterns = (text.includes('*') || !text.includes('/') ? text : `*${text}*`).replace(/^\//, '*/').replace(/\/$/, '/*').split('/')
-  const lastFirst = patterns.map(pattern => pattern.toLowerCase()).reverse()
-  const isMatch = (/** @type {string} */ path) => {
-    const names = path.toLowerCase().split('/').reverse()
-    return patterns.length === 1 || lastFirst.every((pattern, n) => n < names.length && fits(names[n], pattern))
-  }
   /** @type {string[]} */
   const paths = []
   const labels = new Map()
-  for await (const page of pathsWith({ name: patterns[patterns.length - 1] }, signal, labels)) {
-    if (paths.push(...page.filter(isMatch)) > mostMatches) break
-  }
-  // The slash may also be a part of a key's name.
-  if (patterns.length > 1 && paths.length <= mostMatches) {
-    for await (const page of pathsWith({ name: text }, signal, labels)) {
-      if (paths.push(...page.filter(path => !paths.includes(path))) > mostMatches) break
-    }
+  for await (const page of pathsWith({ name: text }, signal, labels)) {
+    if (paths.push(...page) > mostMatches) break
   }
   // A deleted znode can be reached only by its path.
   if (/^(\/[^/*]+)+$/.test(text) && !paths.includes(text)) paths.push(text)

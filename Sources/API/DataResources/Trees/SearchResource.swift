@@ -28,7 +28,7 @@ package struct SearchResource: Sendable {
                 "The parameter name must be a part of a name, or a pattern with *. To search only values, send name=*. Both name and value have at most 256 bytes."
             )
         }
-        let pattern = NamePattern(text)
+        let (pattern, pathPattern) = (NamePattern(text), PathPattern(text))
         let wanted = value.map(ValuePattern.init)
         let isFirstPage = !call.query.contains("cursor")
         let limit = Int(try call.query.integer("limit", in: 1...10_000) ?? 1_000)
@@ -67,7 +67,7 @@ package struct SearchResource: Sendable {
                 guard let last else { break }
                 let name = tree.name(of: last)
                 work += 64 + name.count
-                if !pattern.matches(name) {
+                if !pattern.matches(name), pathPattern?.matches(last, in: tree) != true {
                     guard name.contains(EscapedName.percent),
                         EscapedName.key(of: name).map(pattern.matches) == true
                     else { continue }
@@ -223,16 +223,37 @@ private struct ValuePattern: Sendable {
     }
 }
 
+/// The last names of a path, such as `db/host`. Without `*`, the text may begin and end within a name.
+private struct PathPattern: Sendable {
+    private let lastFirst: [NamePattern]
+
+    /// Nil for a text without a slash.
+    init?(_ text: String) {
+        guard text.contains("/") else { return nil }
+        var names = (text.contains("*") ? text : "*\(text)*").split(
+            separator: "/", omittingEmptySubsequences: false)
+        for end in [0, names.count - 1] where names[end].isEmpty { names[end] = "*" }
+        lastFirst = names.reversed().map { NamePattern(whole: $0) }
+    }
+
+    func matches(_ znode: ZnodeID, in tree: DataTree) -> Bool {
+        var levels = sequence(first: znode, next: tree.parent)
+        return lastFirst.allSatisfy { pattern in
+            levels.next().map { pattern.matches(tree.name(of: $0)) } == true
+        }
+    }
+}
+
 /// A part of a name, or a whole name in which `*` stands for anything. The case of ASCII letters does
 /// not matter.
 private struct NamePattern: Sendable {
     private let parts: [ArraySlice<UInt8>]
 
-    init(_ text: String) {
-        let star = UInt8(ascii: "*")
-        let bytes = text.utf8.map(lowercased)
-        parts = (bytes.contains(star) ? bytes : [star] + bytes + [star]).split(
-            separator: star, omittingEmptySubsequences: false)
+    init(_ text: String) { self.init(whole: text.utf8.contains(0x2A) ? text[...] : "*\(text)*") }
+
+    init(whole text: Substring) {
+        parts = text.utf8.map(lowercased).split(
+            separator: UInt8(ascii: "*"), omittingEmptySubsequences: false)
     }
 
     func matches(_ name: [UInt8]) -> Bool {
@@ -241,6 +262,7 @@ private struct NamePattern: Sendable {
             return false
         }
         rest.removeFirst(first.count)
+        if parts.count == 1 { return rest.isEmpty }
         for part in parts.dropFirst().dropLast() where !part.isEmpty {
             guard let place = rest.indices.first(where: { rest[$0...].starts(with: part) }) else {
                 return false

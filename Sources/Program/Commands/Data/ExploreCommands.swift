@@ -10,6 +10,7 @@ struct FindCommand: ClientCommand {
         commandName: "find", abstract: "Search a subtree for names or values.",
         discussion: """
             aviary find /app host       # names that contain host, in any case
+            aviary find /prod db/host   # also the folder above
             aviary find / '*.pem'
             aviary find / --value pg-prod
             """)
