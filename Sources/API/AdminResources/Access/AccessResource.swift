@@ -175,6 +175,7 @@ package struct AccessResource: Sendable {
                     ? $0.compactMap(\.string) : nil
             }
         }
+        try refusePatterns(in: rights ?? [])
         let (replaces, overlap) = (
             try body.flag("replace"), try body.milliseconds("overlap", atMostDays: 3_650)
         )
@@ -205,4 +206,12 @@ package struct AccessResource: Sendable {
             }
         }
     }
+}
+
+/// A right for `/*/payments` would open only a znode named `*`, and leave its service locked out.
+func refusePatterns(in rights: [String]) throws(Problem) {
+    guard rights.contains(where: { $0.contains("*") }) else { return }
+    throw Problem(
+        .badRequest,
+        "A right names one subtree, and * is no pattern there. Add one right for each subtree.")
 }

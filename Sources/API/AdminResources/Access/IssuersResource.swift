@@ -63,6 +63,7 @@ package struct IssuersResource: Sendable {
         let body = try JSONObject(
             call.request.body, ["name", "issuer", "claims", "rights", "replace"], else: form)
         let rule = try ClaimRule(.object(body))
+        try refusePatterns(in: JSONValue.object(body)[all: "rights"].compactMap(\.string))
         let replaces = try body.flag("replace")
         return .task { () throws(Problem) in
             let (_, zxid) = try await editor.change(call) { list, _ throws(Problem) in

@@ -73,5 +73,24 @@ struct MoveCommand: WritingCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         try await copy.send(isMove: true, asJSON: format.json, client)
+        let left = await rightsLeftBehind(client)
+        if left.isEmpty { return }
+        printNotice(
+            "warning: rights do not move, so these still name the old path: \(shortList(left))")
+    }
+
+    private func rightsLeftBehind(_ client: EnsembleClient) async -> [String] {
+        // Only administrators may see the list, and the move has succeeded in any case.
+        let list = try? await client.send(Request(.GET, "/v1/access"), within: .zero).json()
+        guard let list else { return [] }
+        let named = (list[all: "entries"] + list[all: "rules"]).flatMap { holder in
+            holder[all: "rights"].compactMap(\.string).map { ($0, holder[cell: "name"]) }
+        }
+        let published = list[all: "public"].compactMap(\.string).map {
+            ("read:" + $0, "the public")
+        }
+        return (named + published).filter { right, _ in
+            ZnodePath(String(right.drop { $0 != "/" })).isAtOrBelow(copy.path.path)
+        }.map { "\($0) of \($1)" }
     }
 }
