@@ -207,6 +207,7 @@ paths:
         - $ref: '#/components/parameters/mode'
         - $ref: '#/components/parameters/ttl'
         - $ref: '#/components/parameters/version'
+        - $ref: '#/components/parameters/retype'
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
@@ -251,6 +252,7 @@ paths:
         - $ref: '#/components/parameters/parents'
         - $ref: '#/components/parameters/mode'
         - $ref: '#/components/parameters/ttl'
+        - $ref: '#/components/parameters/retype'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
@@ -635,7 +637,7 @@ paths:
           required: true
           description: >-
             A part of a name, or a whole name in which `*` stands for anything. The case of ASCII
-            letters does not matter.
+            letters does not matter. With slashes, as in `db/host`, the folders above must match too.
           schema: {type: string, minLength: 1, maxLength: 256}
           example: host
         - name: value
@@ -842,6 +844,7 @@ paths:
       description: >-
         Operations that create or change an entry of a lock or election are refused with 403.
       parameters:
+        - $ref: '#/components/parameters/retype'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
@@ -4259,11 +4262,18 @@ components:
       in: query
       description: The version that the znode must have; -1 for any. Cannot be combined with tags.
       schema: {type: integer, format: int32}
+    retype:
+      name: retype
+      in: query
+      description: >-
+        Gives a key of a document the type that the text spells. Otherwise the key keeps its type, and
+        a text that does not fit gets 409 `would-retype`.
+      schema: {$ref: '#/components/schemas/Flag'}
     raw:
       name: raw
       in: query
       description: >-
-        A read returns only the value, as bytes. With `json` or `text`, it has the media type
+        A read returns only the value, as bytes; a document's note is empty there. With `json` or `text`, it has the media type
         `application/json` or `text/plain`. A write ignores it, so that one URL can read and write.
       schema:
         anyOf: [{$ref: '#/components/schemas/Flag'}, {enum: [json, text]}]
@@ -4822,6 +4832,13 @@ components:
         acl:
           description: If missing, an existing znode keeps its ACL, and a new znode gets its parent's.
           allOf: [{$ref: '#/components/schemas/ACL'}]
+        counter:
+          description: >-
+            For a folder that has lost children, the number of its next sequential child. An import
+            raises the folder's counter to it. With no children and no value, the folder reads as `{}`.
+          type: integer
+          format: int32
+          minimum: 0
         type:
           description: >-
             Only in the first line, for a single key whose text does not tell its type. With
@@ -4899,6 +4916,7 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         text: {type: string, description: The value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
+        note: {type: boolean, description: 'Present if the value is the note of a document, which programs should treat as empty.'}
         stat: {$ref: '#/components/schemas/Stat'}
     Written:
       type: object
@@ -4934,6 +4952,7 @@ components:
                   stat: {$ref: '#/components/schemas/Stat'}
                   text: {type: string}
                   base64: {type: string, contentEncoding: base64}
+                  note: {type: boolean, description: As in a znode.}
                   protected: {type: boolean, description: Present if an ACL hides the value from some clients.}
                   code:
                     description: Replaces a value that the client may not read.
@@ -5093,6 +5112,7 @@ components:
           $ref: '#/components/schemas/Stat'
         text: {type: string, description: The new value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
+        note: {type: boolean, description: As in a znode.}
         forgotten: {type: boolean, description: Replaces a value that an administrator has withdrawn.}
         protected: {type: boolean, description: 'With `include`: present if an ACL hides the values from some clients.'}
         previous:
@@ -5104,6 +5124,7 @@ components:
           required: [stat]
           properties:
             forgotten: {type: boolean}
+            note: {type: boolean}
             text: {type: string}
             base64: {type: string, contentEncoding: base64}
             stat: {$ref: '#/components/schemas/Stat'}
@@ -5995,6 +6016,7 @@ components:
         - bad-issuer
         - needs-upgrade
         - has-own-value
+        - would-retype
         - in-use
         - open-acl
         - mixed-queue

@@ -41,8 +41,11 @@ package struct DocumentNote: Equatable, Sendable {
         package func typeName(of text: [UInt8], isEmptied: Bool = false) -> String {
             if let type, type.fits(text) { return type.rawValue }
             if text.isEmpty ? isEmptied : DocumentNote(text) != nil { return "object" }
-            guard JSONParser.isLiteral(text) else { return "string" }
-            return text[0] == UInt8(ascii: "[")
+            return JSONParser.isLiteral(text) ? Self.typeName(ofLiteral: text) : "string"
+        }
+
+        static func typeName(ofLiteral text: [UInt8]) -> String {
+            text[0] == UInt8(ascii: "[")
                 ? "list" : text[0] > UInt8(ascii: "9") ? "boolean" : "number"
         }
     }
@@ -131,6 +134,20 @@ package struct DocumentNote: Equatable, Sendable {
     /// A quick test, which copies nothing.
     package static func mayBeNote(_ value: UnsafeRawBufferPointer) -> Bool {
         value.first == UInt8(ascii: "{") && value.starts(with: mark)
+    }
+
+    /// Whether a value is a note. Most others are told apart without a copy.
+    package static func isNote(_ value: UnsafeRawBufferPointer) -> Bool {
+        mayBeNote(value) && DocumentNote(Array(value)) != nil
+    }
+
+    /// `isMarked` without parsing the note. Inside a name, these quotes would have backslashes.
+    package static func hasMark(_ value: UnsafeRawBufferPointer) -> Bool {
+        guard mayBeNote(value) else { return false }
+        let entry = #"".":"object""#.utf8
+        return value.indices.dropFirst(mark.count).contains { start in
+            "{,".utf8.contains(value[start - 1]) && value[start...].starts(with: entry)
+        }
     }
 
     package var isEmpty: Bool { items.allSatisfy { $0.entry == Entry() } }

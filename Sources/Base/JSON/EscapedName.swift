@@ -16,6 +16,12 @@ package enum EscapedName {
         }
     }
 
+    /// Whether this is how a document stores a name that no znode can have.
+    package static func standsForKey(_ name: ArraySlice<UInt8>) -> Bool {
+        guard name.contains(percent), let key = key(of: Array(name)) else { return false }
+        return !ZnodePath.isValidName(key) && Self.name(of: key)[...] == name
+    }
+
     /// Nil if the name is no encoding of a text.
     package static func key(of name: [UInt8]) -> [UInt8]? {
         name.withUnsafeBufferPointer { name in

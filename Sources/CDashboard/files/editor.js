@@ -9,7 +9,7 @@ import { difference } from './diff.js'
 import { readOrEmpty, reviewDocument } from './document-review.js'
 import { button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
-import { planEdit } from './keys.js'
+import { valueSaver } from './keys.js'
 import { askToWrite } from './message.js'
 
 /** @typedef {{ text?: string, base64?: string, tag: string }} Version */
@@ -42,8 +42,7 @@ export async function editValue(path) {
   const isHex = seen.base64 || ends.size > 1 || ends.has('\r')
   const valueOf = (/** @type {string} */ text) => isHex ? parseHex(text) : ends.has('\r\n') ? text.replace(/\n/g, '\r\n') : text
   const shown = (/** @type {Version} */ version) => isHex ? hex(bytesOf(version)) : version.text?.replace(/\r\n/g, '\n') ?? ''
-  const plan = async (/** @type {string} */ text, /** @type {any} */ present) =>
-    !isHex && present.stat ? planEdit(path, present, `${valueOf(text)}`) : null
+  const saveValue = valueSaver(path)
   let present = seen
   return edit(path, {
     text: shown(seen),
@@ -56,11 +55,9 @@ export async function editValue(path) {
     },
     async review(text) {
       const over = present
-      const warning = (await plan(text, over))?.warning
-      const changes = difference({ text: shown(over) }, { text: isHex ? hex(parseHex(text)) : text })
       return {
-        view: warning ? h('div', h('p.notice.warning', warning), changes) : changes,
-        save: async () => (await plan(text, over))?.save() ?? request(target, { method: 'PUT', body: valueOf(text), headers: condition(over) }),
+        view: difference({ text: shown(over) }, { text: isHex ? hex(parseHex(text)) : text }),
+        save: () => saveValue(valueOf(text), condition(over)),
       }
     },
   })

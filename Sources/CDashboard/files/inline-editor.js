@@ -6,7 +6,7 @@ import { button, failure, h, render } from './dom.js'
 import { editValue } from './editor.js'
 import { escapePath } from './format.js'
 import { isPlainLine } from './invisible.js'
-import { planEdit } from './keys.js'
+import { valueSaver } from './keys.js'
 import { explained, messageInput } from './message.js'
 
 const mostCharacters = 200
@@ -27,7 +27,7 @@ export async function inlineEditor(path, close) {
   const input = h('input', { value: text, 'aria-label': `Value of ${path}`, autocomplete: 'off', spellcheck: 'false', oninput: compare })
   const message = messageInput()
   let isSaving = false
-  let shownWarning = ''
+  const saveValue = valueSaver(path)
 
   function compare() {
     render(changes, input.value !== present.text && difference(present, { text: input.value }))
@@ -35,13 +35,8 @@ export async function inlineEditor(path, close) {
 
   async function save() {
     if (input.value === present.text) return
-    const edit = await planEdit(path, present, input.value)
-    if (edit.warning && edit.warning !== shownWarning) {
-      shownWarning = edit.warning
-      throw new Error(`${edit.warning} Save again to do that.`)
-    }
     try {
-      await explained(message, edit.save)
+      await explained(message, () => saveValue(input.value, { 'If-Match': `"${present.stat.mzxid}"` }))
     } catch (error) {
       if (/** @type {any} */ (error).status !== 412) throw error
       present = (await request(target)).json

@@ -48,6 +48,12 @@ extension DataTree {
         if let number = find(path)?.number { setACLNumber(of: number, to: acls.retain(acl)) }
     }
 
+    /// Gives a znode the number of its next sequential child.
+    @export(interface)
+    package mutating func replaceCounter(of path: ZnodePath, with counter: Int32) {
+        if let number = find(path)?.number { store[number].stat.cversion = counter }
+    }
+
     /// Creates the missing ancestors of a path, so that `upsert` can create the znode. If an
     /// ancestor is an ephemeral, it becomes persistent, because an ephemeral cannot have children.
     @export(interface)

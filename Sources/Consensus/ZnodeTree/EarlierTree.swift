@@ -4,11 +4,10 @@ package import Jute
 ///
 /// It gets the later changes in their order. The first change of a znode has its earlier stat and ACL,
 /// and the first change that replaces its data has its earlier data. These go directly into the copy,
-/// so a changed znode needs only two bits beside its place in the tree.
+/// so a changed znode needs only a few bits beside its place in the tree.
 ///
-/// Of the earlier stat, a znode gets `mzxid` and `version`, and its `pzxid` and counter of children as
-/// they were at its first own change. A znode that had to be created again has
-/// the czxid 0.
+/// Of the earlier stat, a znode gets `mzxid`, `version`, `pzxid` and its counter of children. A znode that
+/// had to be created again has the czxid 0.
 package struct EarlierTree {
     package enum Failure: Sendable {
         /// `reserve` has returned false.
@@ -40,6 +39,8 @@ package struct EarlierTree {
     private var changedCount: Int = 0
     /// The records that have their earlier stat and ACL.
     private var withAttributes: NumberSet = NumberSet()
+    /// The records that have their earlier `pzxid` and counter, which a change of a child can give too.
+    private var withCounter: NumberSet = NumberSet()
     /// The records that have got their earlier data from a change.
     private var withData: NumberSet = NumberSet()
     /// Znodes that were created again, and still lack their data.
@@ -83,6 +84,11 @@ package struct EarlierTree {
     @export(interface)
     package mutating func undo(_ change: Change) -> Bool {
         guard failure == nil else { return false }
+        if change.path != top, let parent = change.parentBefore, parent.stat.czxid <= zxid,
+            let number = change.path.parent.flatMap({ place($0) })
+        {
+            restoreCounter(parent.stat, of: number)
+        }
         guard let before = change.znodeBefore else {
             if let znode = tree.find(change.path), isLater(znode.number) { remove(znode.number) }
             return false
@@ -122,11 +128,17 @@ package struct EarlierTree {
         aclBytes += tree.acls.liveBytes - oldACLBytes
         tree.setACLNumber(of: number, to: acl)
         tree.store[number].stat.mzxid = attributes.stat.mzxid.rawValue
-        tree.store[number].stat.pzxid = attributes.stat.pzxid.rawValue
         tree.store[number].stat.version = attributes.stat.version
-        tree.store[number].stat.cversion = attributes.stat.sequenceCounter
+        restoreCounter(attributes.stat, of: number)
         // An earlier tree has no sessions and no expiry, so the mode needs no entry in their tables.
         tree.store[number].stat.ephemeralOwner = attributes.mode.owner
+    }
+
+    private mutating func restoreCounter(_ stat: Stat, of number: UInt32) {
+        if withCounter.contains(number) { return }
+        withCounter.insert(number)
+        tree.store[number].stat.pzxid = stat.pzxid.rawValue
+        tree.store[number].stat.cversion = stat.sequenceCounter
     }
 
     /// The record for a znode of the earlier state. If the tree lacks the znode or its ancestors, or

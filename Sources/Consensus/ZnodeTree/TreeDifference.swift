@@ -61,6 +61,7 @@ package struct TreeDifference: Sendable {
     package let targetTree: DataTree
     private let ignoresOpenACLs: Bool
     private let replacesACLs: Bool
+    private let emptyTexts: Set<ZnodeID>
     /// Znodes to delete, parents first.
     private var removals: [Entry] = []
     /// Znodes to create or to change, parents first.
@@ -80,10 +81,14 @@ package struct TreeDifference: Sendable {
     ///   - targetTree: The target.
     ///   - path: The root of the subtree in both trees.
     ///   - rules: Which changes are allowed.
+    ///   - emptyTexts: Znodes of the current tree that are written after they have lost their children,
+    ///     even if their data are the same.
     @export(interface)
     package init(
-        from currentTree: DataTree, to targetTree: DataTree, at path: ZnodePath, _ rules: Rules
+        from currentTree: DataTree, to targetTree: DataTree, at path: ZnodePath, _ rules: Rules,
+        rewriting emptyTexts: Set<ZnodeID> = []
     ) {
+        self.emptyTexts = emptyTexts
         self.path = path
         self.currentTree = currentTree
         self.targetTree = targetTree
@@ -157,21 +162,11 @@ package struct TreeDifference: Sendable {
             }
             _ = leaveUnchanged(entry, .ancestor)
         }
-        if !hasSameData
-            || rules.prunes && becomesEmptyText(current, target) && !holders.contains(current)
-        {
+        if !hasSameData || emptyTexts.contains(current) && !holders.contains(current) {
             writes.append(entry)
         }
         if !hasSameACL { acl.append(entry) }
         return entry
-    }
-
-    /// A folder that loses its children reads as `{}`, unless it is written too. An export has no
-    /// stat, so it cannot tell the two apart.
-    private func becomesEmptyText(_ current: ZnodeID, _ target: ZnodeID) -> Bool {
-        let then = targetTree.stat(of: target)
-        return then.dataLength == 0 && then.mzxid != .zero && !then.isOfEmptiedFolder
-            && currentTree.stat(of: current).isOfEmptiedFolder
     }
 
     private mutating func leaveUnchanged(_ entry: Entry, _ reason: Reason) -> Entry {
@@ -347,6 +342,8 @@ extension Stat {
     package var isOfEmptiedFolder: Bool {
         dataLength == 0 && (pzxid > mzxid || numChildren > 0 || version == 0 && cversion > 0)
     }
+
+    package var isOfEmptyText: Bool { dataLength == 0 && !isOfEmptiedFolder }
 }
 
 extension DataTree {
@@ -356,4 +353,5 @@ extension DataTree {
         let nearest = nearestZnode(to: folder).map(acl(of:)) ?? []
         return nearest.isEmpty ? ACL.open : nearest
     }
+
 }

@@ -342,6 +342,9 @@ package final class ProblemCode: Equatable, Sendable {
         A folder cannot have both a value of its own and a note about the types and names of its keys. \
         Put the folder's value into a child.
         """)
+    package static let wouldRetype: ProblemCode = ProblemCode(
+        "would-retype", 409, "Key has another type",
+        "The write would change the type of a key in a document. If you mean that, add retype.")
     package static let inUse: ProblemCode = ProblemCode(
         "in-use", 409, "Znodes are in use",
         """
@@ -403,7 +406,7 @@ extension ProblemCode: CaseIterable {
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, badIssuer,
         needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,
-        badInvitation, hasOwnValue, inUse, openACL, mixedQueue,
+        badInvitation, hasOwnValue, wouldRetype, inUse, openACL, mixedQueue,
     ]
 
     package static func named(_ name: String) -> ProblemCode? {

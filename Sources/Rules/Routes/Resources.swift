@@ -15,10 +15,11 @@ extension Resource {
             ),
             .put(
                 .putZnode,
-                parameters: ["parents", "mode", "ttl", "version", "raw"], traits: [.fenced, .keyed]),
+                parameters: ["parents", "mode", "ttl", "version", "raw", "retype"],
+                traits: [.fenced, .keyed]),
             .post(
                 .createChild,
-                parameters: ["name", "sequential", "parents", "mode", "ttl"],
+                parameters: ["name", "sequential", "parents", "mode", "ttl", "retype"],
                 traits: [.fenced, .keyed, .unconditional]),
             .delete(
                 .deleteZnode, parameters: ["recursive", "atomic", "version"],
@@ -53,7 +54,7 @@ extension Resource {
         Resource(
             "/v1/transactions", metric: "transactions",
             .post(
-                .transact,
+                .transact, parameters: ["retype"],
                 traits: [.json, .fenced, .keyed, .unconditional])),
         Resource(
             "/v1/copies", metric: "copies",

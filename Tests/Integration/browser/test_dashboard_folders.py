@@ -149,7 +149,7 @@ def test_a_key_keeps_its_type_and_its_name(node, top, enter):
     edit("zip", "10115")
     expect(page.locator("[data-type=string]")).to_have_text(["1234", "10115"])
     edit("on", "False")
-    expect(page.get_by_role("alert")).to_contain_text("from boolean to string")
+    expect(page.get_by_role("alert")).to_contain_text("true or false. Save again to change")
     expect(page.locator("body")).not_to_contain_text("/note")
     examine(page, "types")
     page.keyboard.press("Escape")
@@ -162,3 +162,13 @@ def test_a_key_keeps_its_type_and_its_name(node, top, enter):
     assert node.http.get(target, **BOB).json == wanted
     page.get_by_label("Search", exact=True).fill("a/b")
     expect(page.locator(".matches")).to_contain_text(f'{top}/"a/b"')
+
+
+def test_a_second_save_changes_the_type(node, top, enter):
+    page = enter(f"tree{top}/db")
+    page.get_by_title(f"Edit {top}/db/pool").click()
+    page.get_by_label(f"Value of {top}/db/pool").fill("1.10")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("alert")).to_contain_text("Save again to make it a string")
+    page.keyboard.press("Enter")
+    expect(page.locator("[data-type=string]")).to_have_text(["1.10"])

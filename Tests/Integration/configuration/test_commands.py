@@ -87,19 +87,20 @@ def test_a_bad_source_names_the_cause(cli, http, top, name, content, cause):
 
 
 def test_exec_restarts_and_keeps_the_last_good_state(cli, http, top):
-    http.put(document(top), {"db": {"host": "a"}, "ld": {"preload": "x.so"}, "path": "/x"}).expect(
-        200
-    )
+    http.put(document(top), {"db": {"host": "a"}}).expect(200)
     script = 'echo "$DB_HOST$LD_PRELOAD" >>seen; exec sleep 600'
     running = cli.start("aviary", "exec", top, "--", "sh", "-c", script)
     eventually(lambda: cli.text("seen") == "a\n", "it runs")
+    http.patch(document(top), {"ld": {"preload": "x.so"}}).expect(200)
+    eventually(lambda: "--allow LD_PRELOAD" in running.output(), "the variable is refused")
     http.put(znode(top + "/db-host"), "b").expect(201)
     eventually(lambda: "would both be" in running.output(), "the collision is reported")
     cli.run("exec", top, "--", "true", status=65)
     http.delete(znode(top, recursive=True)).expect(204)
     eventually(lambda: "no-node" in running.output(), "the deletion is reported")
-    http.put(document(top), {"db_host": "c", "path": "/x"}).expect(200)
+    http.put(document(top), {"db_host": "c"}).expect(200)
     eventually(lambda: cli.text("seen") == "a\nc\n", "it has restarted once")
+    http.put(znode(top + "/path"), "/x").expect(201)
     ended = cli.run(
         "exec", top, "--allow", "PATH", "--", "/bin/sh", "-c", "echo $PATH; exit 3", status=3
     )

@@ -2,9 +2,11 @@
 
 import json
 import random
+import re
 import subprocess
 
 import yaml
+from harness import aviary
 from harness.client import document, tree, znode
 from harness.seed import SEED
 from harness.waiting import eventually
@@ -103,7 +105,12 @@ def test_apply_and_get(cli, http, top):
 def test_sourcing_variables_runs_nothing(cli, http, top):
     names = subprocess.check_output(["bash", "-c", "compgen -v"], env={}, text=True).split()
     http.put(document(top), dict.fromkeys(names, "x[$(touch ran)]")).expect(200)
-    (cli.folder / "a.env").write_text(cli.run("get", top, "--format", "env").stdout)
+    # Each refusal names some of the dangerous keys.
+    while (ended := aviary.run("get", top, "--format", "env", env=cli.variables)).returncode:
+        dangerous = re.findall(r"--allow (\w+)", ended.stderr)
+        assert dangerous and ended.stdout == ""
+        http.patch(document(top), dict.fromkeys(dangerous)).expect(200)
+    (cli.folder / "a.env").write_text(ended.stdout)
     subprocess.run(["bash", "-exc", ". ./a.env; ls"], cwd=cli.folder, check=True)
     assert not (cli.folder / "ran").exists()
     cli.run("diff", top, "a.env", "--prune")

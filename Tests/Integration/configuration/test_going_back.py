@@ -34,7 +34,7 @@ def test_heartbeats_do_not_defeat_a_large_repair(cli, node, http, top, command):
         "rollback": ["--to", good, "--except", f"{top}/beat", "-y"],
         "import": ["old.ndjson", "--on-conflict", "replace"],
     }[command]
-    http.put(znode(f"{top}/k0-0"), "bad").expect(200)
+    http.put(znode(f"{top}/k0-0"), "-1").expect(200)
     session = http.post("/v1/sessions", {"timeout": "1m"}).expect(201).json["token"]
     is_done = threading.Event()
 

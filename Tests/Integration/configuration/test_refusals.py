@@ -81,7 +81,7 @@ def test_a_list_is_whole_or_refused(http, top):
     listed = http.get(children(top, include="data")).expect(200)
     assert (len(listed.json["children"]), listed.json["next"]) == (1_500, None)
     assert count_of_read() == 1_500
-    http.put(znode(f"{top}/1499"), "new").expect(200)
+    http.put(znode(f"{top}/1499"), "-1").expect(200)
     http.get(children(top, include="data"), If_None_Match=listed.etag).expect(200)
     for part in range(4):
         operations = [{"op": "create", "path": f"{top}/{part}-{n}"} for n in range(4_700)]

@@ -54,7 +54,8 @@ export async function * events({ sender, bell }, path, { since, scope }, signal)
       const spreads = Boolean(since) || !sender.writes
       const { json } = await sender.persist('/v1/events', { query: { path, scope, since, include: 'value' }, spreads, signal })
       since = json.next
-      yield * json.events
+      // A document's note is no value.
+      yield * json.events.map((/** @type {any} */ { note, ...event }) => note ? { ...event, text: '' } : event)
       // The stream may come from a node that is ahead of this one.
       isBehind = json.more || json.next < zxid
       if (isBehind && !json.more) await sleep(Math.min(1000, 20 * ++tries), signal)

@@ -116,7 +116,8 @@ def tag_of(answer: "Response") -> str:
 
 
 def bytes_of(value: dict[str, Any]) -> bytes:
-    text: str = value.get("text") or ""
+    # A document's note is no value.
+    text: str = "" if value.get("note") else value.get("text") or ""
     return base64.b64decode(value["base64"]) if "base64" in value else text.encode()
 
 

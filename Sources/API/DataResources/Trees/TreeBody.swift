@@ -193,7 +193,8 @@ struct TreeBody {
                 "Each znode must be one object on one line, not indented and not in an array.")
         }
         let object = try JSONObject(
-            line, ["path", "text", "base64", "mode", "ttlMs", "acl", "znodes", "type", "key"],
+            line,
+            ["path", "text", "base64", "mode", "ttlMs", "acl", "counter", "znodes", "type", "key"],
             else: #"A line must be {"path":…}."#)
         let relative = try object.path()
         guard relative.isRoot == (lineCount == 0) else {
@@ -215,6 +216,14 @@ struct TreeBody {
             throw Problem(
                 .badRequest, "The parent must be on an earlier line, and must not be ephemeral.",
                 path: path)
+        }
+        if let stated = object["counter"] {
+            guard let counter = stated.integer.flatMap({ Int32(exactly: $0) }), counter >= 0 else {
+                throw Problem(
+                    .badRequest, "counter must be a whole number from 0 to \(Int32.max).",
+                    path: path)
+            }
+            tree.replaceCounter(of: path, with: counter)
         }
         if let count = object["znodes"], lineCount == 0 {
             guard case .integer(let count) = count else {

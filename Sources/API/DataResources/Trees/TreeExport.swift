@@ -66,7 +66,7 @@ struct TreeExport: Sendable {
             let below = tree.path(of: znode).bytes.dropFirst(path.isRoot ? 0 : path.bytes.count)
             json.member("path", utf8: below.isEmpty ? ZnodePath.root.bytes : Array(below))
             if let data = tree.data(of: znode) {
-                json.data(data)
+                data.withUnsafeBufferPointer { json.textOrBase64($0) }
             } else {
                 json.member("text", String?.none)
             }
@@ -74,6 +74,7 @@ struct TreeExport: Sendable {
             json.member("mode", state.modeName)
             json.member("ttlMs", ifPresent: state.ttl)
             json.member("acl", tree.acl(of: znode))
+            json.member("counter", ifPresent: tree.counterToKeep(of: znode))
             json.member("znodes", ifPresent: count)
             if count != nil { top.write(path, in: tree, to: &json) }
         }

@@ -4,11 +4,14 @@ import JSON
 import Jute
 package import Pipeline
 import Replica
+import Routes
 
 /// `/v1/transactions`.
 package struct TransactionsResource: Sendable {
     /// `POST /v1/transactions`.
     package func transact(_ call: Call) throws(Problem) -> Reply {
+        // `Call.caller` reads it.
+        _ = try call.query.flag("retype")
         let request = try TransactionRequest(call)
         let (kinds, steps) = (request.kinds, request.steps)
         return .submit(.transaction(steps), call.caller, timeout: call.timeLeft, isCounted: true) {

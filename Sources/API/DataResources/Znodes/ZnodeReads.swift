@@ -171,12 +171,18 @@ package final class ZnodeReads: Sendable {
         let hasStat = form == .raw || call.method == .head
         var headers = call.responseHeaders(zxid: zxid, hasStat: hasStat)
         headers.add(tag)
-        if hasStat { state.write(to: &headers) }
+        // A note is no value. Clients compare the stated length with that of the body.
+        let isHidden = form == .raw && DocumentNote.isNote(UnsafeRawBufferPointer(data))
+        if hasStat {
+            var shown = state
+            if isHidden { shown.stat.dataLength = 0 }
+            shown.write(to: &headers)
+        }
         if form == .raw {
             headers.add("Content-Type", call.query.rawType ?? "application/octet-stream")
             headers.add("X-Content-Type-Options", "nosniff")
             headers.add("Content-Security-Policy", "sandbox; default-src 'none'")
-            return HTTPResponse(status: 200, headers: headers, body: Array(data))
+            return HTTPResponse(status: 200, headers: headers, body: isHidden ? [] : Array(data))
         }
         headers.add("Content-Type", "application/json")
         let body = JSONWriter.line(reserving: 416 + path.bytes.count + data.count) { json in

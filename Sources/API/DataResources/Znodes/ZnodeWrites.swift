@@ -22,6 +22,8 @@ package struct ZnodeWrites: Sendable {
             headers: call.headers, query: call.query, ensemble: call.ensemble)
         // It has no effect, so that one URL can read and write.
         _ = try call.query.isRaw()
+        // `Call.caller` reads it.
+        _ = try call.query.flag("retype")
         let body = try ZnodeBody(call.request)
         let creation = try call.createOptions(body)
         try ZnodeSize.check(
@@ -37,6 +39,7 @@ package struct ZnodeWrites: Sendable {
                 .badParameter,
                 "POST creates a child, and needs the parameter name. To write a value, use PUT.")
         }
+        _ = try call.query.flag("retype")
         try ZnodePath.checkName(Array(name.utf8))
         let path = parent.appending(name.utf8)
         try SystemPath.checkWritable(path, by: call)

@@ -21,11 +21,15 @@ extension HTTPBodyStream {
         to call: Call, in slot: ConcurrencyLimit.Slot, _ next: @escaping @Sendable () -> [UInt8]
     ) {
         let (authenticator, credentials) = (call.context.authenticator, call.credentials)
+        // A reader that asks again before a piece has arrived must not get the end first.
+        let turn = Mutex(())
         onDrained {
             Self.writing.async {
                 guard authenticator.isCurrent(credentials) else { return self.abort() }
-                let piece = withExtendedLifetime(slot, next)
-                if piece.isEmpty { self.finish() } else { self.write(piece) }
+                turn.withLock { _ in
+                    let piece = withExtendedLifetime(slot, next)
+                    if piece.isEmpty { self.finish() } else { self.write(piece) }
+                }
             }
         }
     }

@@ -103,12 +103,20 @@ package struct ZnodeState: JSONWritable, Sendable {
 }
 
 extension JSONWriter {
-    /// Writes a value as `text` if it is valid UTF-8, otherwise as `base64`.
-    package mutating func data(_ data: [UInt8], forcingBase64: Bool = false) {
-        data.withUnsafeBufferPointer { self.data($0, forcingBase64: forcingBase64) }
+    /// Writes a znode's value, and marks the note of a document.
+    package mutating func data(_ data: [UInt8]) {
+        data.withUnsafeBufferPointer { self.data($0, forcingBase64: false) }
     }
 
     package mutating func data(_ data: UnsafeBufferPointer<UInt8>, forcingBase64: Bool) {
+        textOrBase64(data, forcingBase64: forcingBase64)
+        if DocumentNote.isNote(UnsafeRawBufferPointer(data)) { member("note", true) }
+    }
+
+    /// Writes `text` if the bytes are valid UTF-8, otherwise `base64`.
+    package mutating func textOrBase64(
+        _ data: UnsafeBufferPointer<UInt8>, forcingBase64: Bool = false
+    ) {
         if !forcingBase64, data.isEmpty || isValidUTF8(data) {
             key("text")
             string(utf8: data)

@@ -142,6 +142,8 @@ package final class Call: Sendable {
             caller.subtrees = credentials.subtrees(with: .write)
             caller.identities.append(Identity(author: principal.name))
         }
+        // The handlers of the routes with this parameter have refused a malformed one.
+        if query.count > 0 { caller.mayRetype = (try? query.flag("retype")) == true }
         if case .kept(let text) = message { caller.identities.append(Identity(message: text)) }
         caller.key = key.map { ($0, fingerprint) }
         return caller

@@ -109,7 +109,8 @@ package struct WriteReceipt: Sendable {
                     Self.write(change, to: &json)
                 }
             }
-            for change in remaining { Self.write(change, to: &json) }
+            // After the client's operations, the rest are the notes that the node has added.
+            for change in remaining where steps == nil { Self.write(change, to: &json) }
         }
     }
 

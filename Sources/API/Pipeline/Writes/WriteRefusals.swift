@@ -125,6 +125,9 @@ private struct WriteRefusals {
                 .hasOwnValue,
                 "This is the folder of a document, and a value of its own would destroy the types and names of its keys. Write the value to a key below it.",
                 path: path)
+        case .changesType(let change):
+            return Problem(
+                change, offersRetype: call.match.operation?.parameters.contains("retype") == true)
         case .needsAviaryLeader: return Problem(.needsAviaryLeader, path: path)
         case .tooManyKeys: return Problem(.tooManyKeys, detailOfTooManyKeys, path: path)
         case .restoreWait(let leftMs):

@@ -31,6 +31,7 @@ package enum KnownCode: String, CaseIterable, Sendable {
     case tooManyKeys = "too-many-keys"
     case unauthenticated
     case wouldLoseQuorum = "would-lose-quorum"
+    case wouldRetype = "would-retype"
     case zxidDiverged = "zxid-diverged"
 
     // No node sends these.

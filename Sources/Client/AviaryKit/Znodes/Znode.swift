@@ -61,10 +61,18 @@ public struct ZnodeEvent: Decodable, Sendable {
     public let zxid: String
     public let type: Kind
     public let path: String
-    public let text: String?
+    /// Nil if the value is not UTF-8. A document's note is no value, so its text is empty.
+    public var text: String? { note == true ? "" : storedText }
+    private let storedText: String?
     private let base64: Data?
     public let stat: Znode.Stat?
     private let forgotten: Bool?
+    private let note: Bool?
+
+    private enum CodingKeys: String, CodingKey {
+        case zxid, type, path, base64, stat, forgotten, note
+        case storedText = "text"
+    }
 
     /// Whether an administrator has withdrawn the value.
     public var isForgotten: Bool { forgotten == true }

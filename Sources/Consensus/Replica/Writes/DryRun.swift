@@ -26,7 +26,7 @@ package struct DryRun {
 
     /// False if `run` would refuse the write for its size.
     package static func fits(_ write: Write, in tree: DataTree, extraBytes: Int) -> Bool {
-        var caller = Caller(identities: [])
+        var caller = Caller(identities: [.restorer])
         caller.mayWriteEntries = true
         do {
             _ = try compile(write, in: tree, for: caller, extraBytes: extraBytes)

@@ -7,8 +7,10 @@ import ZnodeTree
 /// - Source: docs/internals/history.md, "Notes".
 struct NoteProtection {
     private let caller: Caller
-    /// The folders that earlier steps of the same transaction have written or deleted.
-    private var touched: Set<ZnodeID> = []
+    /// The folders that earlier steps of the same transaction have deleted, or given another value.
+    private var replaced: Set<ZnodeID> = []
+    /// Those that they have written, so that their versions have changed.
+    private var written: Set<ZnodeID> = []
 
     init(for caller: Caller) { self.caller = caller }
 
@@ -17,19 +19,22 @@ struct NoteProtection {
         _ data: inout [UInt8], version: inout Int32, for znode: ZnodeID, in tree: borrowing DataTree
     ) throws(WriteOutcome.Refusal) {
         let stat = tree.stat(of: znode)
-        guard stat.numChildren > 0, touched.insert(znode).inserted,
+        guard stat.numChildren > 0, !replaced.contains(znode),
             // The leader refuses other clients, and tells them nothing about the value.
             AccessPolicy.allows(.write, to: caller.identities, by: tree.acl(of: znode)),
-            case let present = tree.data(of: znode) ?? [], let note = DocumentNote(present),
-            data.isEmpty ? !note.isEmpty : DocumentNote(data) == nil
+            case let present = tree.data(of: znode) ?? [], let note = DocumentNote(present)
         else { return }
+        let isFirst = written.insert(znode).inserted
         if data.isEmpty {
+            if note.isEmpty { return }
             data = present
-        } else if !note.isEmpty {
-            throw WriteOutcome.Refusal(.hasNote)
+        } else {
+            replaced.insert(znode)
+            if DocumentNote(data) != nil { return }
+            guard note.isEmpty else { throw WriteOutcome.Refusal(.hasNote) }
         }
         // This node may not have the folder's newest note yet.
-        if version == -1 { version = stat.version }
+        if isFirst, version == -1 { version = stat.version }
     }
 
     mutating func check(_ operation: inout Operation, in tree: borrowing DataTree)
@@ -43,7 +48,7 @@ struct NoteProtection {
             operation = .setData(path: path, data: data.isEmpty ? stated : data, version: version)
         case .delete(let path, _):
             if let znode = tree.find(path), tree.stat(of: znode).numChildren > 0 {
-                touched.insert(znode)
+                replaced.insert(znode)
             }
         default: break
         }

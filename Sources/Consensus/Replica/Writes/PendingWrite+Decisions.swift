@@ -50,7 +50,9 @@ extension PendingWrite {
         if let refusal {
             if new.operation == compiled?.operation { return .end(.refused(refusal)) }
             // Requests with many operations get fewer attempts, because each attempt takes seconds.
-            guard attempts < maxAttempts, attempts * new.operations.count < 100_000
+            // The write of a note is tried until its deadline, like that of a document.
+            guard attempts < maxAttempts || new.writesNote,
+                attempts * new.operations.count < 100_000
             else { return .end(.refused(.init(.contended, zxid: refusal.zxid))) }
         }
         guard others.hasCapacity(for: new, self) else { return .end(.unavailable(.busy)) }

@@ -24,6 +24,8 @@ package struct RequestCompiler: Sendable {
         var isForOwner = false
         /// Whether a new znode has got its parent's ACL, as this node knows it.
         var copiesACL: Bool = false
+        /// Whether a note was added. The writers of all keys in its folder can collide with that.
+        var writesNote: Bool = false
 
         /// The operations of a multi, or the single operation.
         var operations: [Operation] {
@@ -108,16 +110,40 @@ package struct RequestCompiler: Sendable {
     }
 
     /// Turns a write into a request. Every write of this node's clients passes through this method.
-    /// So this is also the place where entries of locks are protected from other writes.
+    /// So this is also the place where entries of locks are protected, and keys keep their types.
     @export(interface)
     package func compile(_ write: Write) throws(Refusal) -> Compiled {
         let compiled = try request(for: write)
-        if !caller.mayWriteEntries,
-            let index = compiled.operations.firstIndex(where: \.writesEntry)
-        {
+        let operations = compiled.operations
+        if !caller.mayWriteEntries, let index = operations.firstIndex(where: \.writesEntry) {
             throw Refusal(
                 .lockEntry, operationIndex: compiled.indices?.firstIndex { $0 >= index })
         }
+        if write.path == nil, isPlanned { return compiled }
+        let isNeeded = operations.contains {
+            TypeKeeper.isNeeded(for: $0, isAlone: operations.count == 1, in: tree)
+        }
+        return isNeeded ? try keepingTypes(compiled, isSingle: write.path != nil) : compiled
+    }
+
+    /// Documents, copies, undo, rollbacks and imports write notes themselves.
+    private var isPlanned: Bool { caller.identities.contains(.restorer) }
+
+    private func keepingTypes(_ plain: Compiled, isSingle: Bool) throws(Refusal) -> Compiled {
+        var (compiled, operations) = (plain, plain.operations)
+        var keeper = TypeKeeper(tree, for: caller)
+        for index in operations.indices {
+            do throws(Refusal) { try keeper.check(&operations[index]) } catch {
+                throw Refusal(
+                    error.reason, operationIndex: compiled.indices?.firstIndex { $0 >= index })
+            }
+        }
+        let notes = keeper.noteWrites
+        compiled.writesNote = !notes.isEmpty
+        // The answer to a single write is made from its last change.
+        operations.insert(contentsOf: notes, at: operations.count - (isSingle ? 1 : 0))
+        if isSingle, !notes.isEmpty { compiled.indices = [operations.count - 1] }
+        compiled.operation = compiled.indices == nil ? operations[0] : .multi(operations)
         return compiled
     }
 
@@ -403,8 +429,7 @@ package struct RequestCompiler: Sendable {
         var resolver =
             steps.contains { StepResolver.isNeeded(for: $0) || $0.copiesACL && !leaderCopiesACLs }
             ? StepResolver(tree, for: caller, leaderCopiesACLs: leaderCopiesACLs) : nil
-        // Documents, undo, rollbacks and imports write notes themselves.
-        var protection = caller.identities.contains(.restorer) ? nil : NoteProtection(for: caller)
+        var protection = isPlanned ? nil : NoteProtection(for: caller)
         for (index, var step) in steps.enumerated() {
             do throws(Refusal) {
                 if let ancestors = try resolver?.resolve(&step) { all += ancestors }

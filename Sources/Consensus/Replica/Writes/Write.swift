@@ -19,6 +19,8 @@ package struct Caller: Sendable {
     /// entries. The reason is that the versions of an entry's znode count the requests that share
     /// the entry, and a change would increase one of these versions.
     package var mayWriteEntries = false
+    /// Whether a text may give a key of a document another type; see `TypeKeeper`.
+    package var mayRetype: Bool = false
     /// Whether the client has closed its connection, or at least stopped sending on it. If so, the
     /// client has given up this request, and may have written something newer since then. Each call
     /// makes one system call.
@@ -300,6 +302,7 @@ package enum WriteOutcome: Sendable {
         case lockEntry
         /// The write would replace the note of a folder by a plain value.
         case hasNote
+        indirect case changesType(TypeChange)
         /// The write needs a guard, which only an Aviary leader checks.
         case needsAviaryLeader
         /// A disk or the memory has no space for the write: on this node, on the leader, or on too

@@ -124,7 +124,7 @@ struct SessionsCommand: AdministrativeCommand {
     {
         guard let ephemeral else { return nil }
         do {
-            let znode = try await DocumentKey.read([ZnodePath(ephemeral)], client)?.first
+            let znode = try await client.znode(at: ZnodePath(ephemeral))
             guard let created = znode?["stat"]?["czxid"]?.string.flatMap({ Zxid(parsing: $0) })
             else { return nil }
             return try await client.changes(of: created, in: ZnodePath(ephemeral)).first?["author"]?

@@ -175,7 +175,7 @@ struct WatchCommand: ClientCommand {
             if format.json { return try await deliver(JSONValue.null.encoded) }
             return printNotice("\(path.path) does not exist; waiting for it")
         }
-        try await deliver(format.json ? znode.encoded : znode.znodeValue ?? [])
+        try await deliver(format.json ? znode.encoded : znode.ownValue ?? [])
     }
 
     private func deliver(_ value: [UInt8]) async throws(AviaryError) {
@@ -252,9 +252,9 @@ struct EventsCommand: ClientCommand {
     }
 
     private func line(of event: JSONValue) -> String {
-        let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
+        let value = event.ownValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
         let old =
-            event["previous"]?.znodeValue.map { "  (was \($0.isEmpty ? "empty" : oneLine($0)))" }
+            event["previous"]?.ownValue.map { "  (was \($0.isEmpty ? "empty" : oneLine($0)))" }
             ?? ""
         return "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
             + (event["forgotten"] == .bool(true) ? "  (forgotten)" : value) + old

@@ -65,7 +65,7 @@ struct ListCommand: ClientCommand {
 
     /// The name, a tab and the value.
     static func line(withValueOf child: JSONValue) -> String {
-        child[cell: "name"] + "\t" + oneLine(child.znodeValue ?? [])
+        child[cell: "name"] + "\t" + oneLine(child.ownValue ?? [])
     }
 
     var canAddLocal: Bool { freshness.needsQuorum }

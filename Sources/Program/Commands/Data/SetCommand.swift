@@ -35,25 +35,11 @@ struct SetCommand: WritingCommand {
         guard value != nil || !bytes.isEmpty else {
             throw AviaryError(.usage, "the value is missing; use '' for an empty one")
         }
-        let (answer, isOfPatch) = try await ValueWrite(
+        let answer = try await ValueWrite(
             path: path.path, ifVersion: ifVersion, ifAbsent: ifAbsent, mayRetype: retype,
             acl: acl.entries
         ).send(bytes, client)
-        if format.json, isOfPatch { return try await showReceipt(ofPatch: answer.zxid, client) }
         if format.json { output(json: try answer.receipt(path.path)) }
         if answer.status == 201 { await acl.warnOfFolder(ofNew: path.path, client) }
-    }
-
-    private func showReceipt(ofPatch zxid: String?, _ client: EnsembleClient)
-        async throws(AviaryError)
-    {
-        let written = try await client.send(Request(.GET, "/v1/znodes", path.path, ["at": zxid]))
-            .json()
-        output(
-            JSONWriter.line { json in
-                json.member("path", path.path)
-                json.member("zxid", zxid)
-                json.member("stat", written["stat"])
-            })
     }
 }

@@ -59,7 +59,9 @@ struct WatchedChildren {
                     ["text", "base64"].contains(String(decoding: $0.key, as: UTF8.self))
                 })
             else { return false }
-            let listed = JSONObject([.init(key: Array("name".utf8), value: .string(name)), value])
+            let mark = object.members.filter { $0.key.elementsEqual("note".utf8) }
+            let listed = JSONObject(
+                [.init(key: Array("name".utf8), value: .string(name)), value] + mark)
             children.replaceSubrange(old, with: [child(.object(listed))])
         }
         return true

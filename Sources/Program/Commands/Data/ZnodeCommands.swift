@@ -64,9 +64,7 @@ struct GetCommand: ClientCommand {
                     return [name, number ?? member.value.string ?? "-"]
                 })
         }
-        var value = znode.znodeValue ?? []
-        // A note is no value for people.
-        if !raw, DocumentNote(value) != nil { value = [] }
+        let value = znode.ownValue ?? []
         if value.isEmpty, znode["stat"]?["numChildren"] != .integer(0), isatty(STDOUT_FILENO) == 1 {
             printNotice("\(path.path) has no value, but children; -r prints them")
         }

@@ -13,7 +13,10 @@ struct DocumentDifference {
         /// The znode, in the document at `top`.
         func path(below top: ZnodePath) -> ZnodePath {
             let keys = names.last == Document.ownName ? names.dropLast() : names
-            return keys.reduce(top) { $0.appending(EscapedName.name(of: $1)) }
+            return keys.reduce(top) { path, key in
+                let escaped = key.isEmpty ? [EscapedName.percent] : EscapedName.name(of: key)
+                return path.appending(ZnodePath.isValidName(key) ? key : escaped)
+            }
         }
 
         /// The same with real names, for people.
@@ -36,11 +39,18 @@ struct DocumentDifference {
 
     private static func changes(_ old: Document?, _ new: Document?, names: [[UInt8]]) -> [Change] {
         guard let old, let new, old.isObject, new.isObject else {
-            return old == new ? [] : [Change(names: names, old: old, new: new)]
+            return areEqual(old, new) ? [] : [Change(names: names, old: old, new: new)]
         }
         return Set((old.members + new.members).map(\.name)).sorted { $0.precede($1) }.flatMap {
             changes(old.member($0), new.member($0), names: names + [$0])
         }
+    }
+
+    /// Programs do not see the blanks in a list.
+    private static func areEqual(_ one: Document?, _ other: Document?) -> Bool {
+        one == other
+            || [one, other].allSatisfy { $0?.typeName == "list" }
+                && JSONValue.areEqualArrays(one?.value ?? [], other?.value ?? [])
     }
 
     /// The same changes, with one for each value of a folder that only one side has.

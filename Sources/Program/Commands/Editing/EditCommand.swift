@@ -58,7 +58,7 @@ struct EditCommand: WritingCommand {
                     FileManager.default.contents(atPath: file.path).map { !$0.elementsEqual(text) }
                     == true
                 guard isKept else { throw error }
-                let isOfText = error.kind == .usage || error.code == Self.retypeCode
+                let isOfText = error.kind == .usage || error.knownCode == .wouldRetype
                 guard isOfText, Self.asksToEditAgain(after: error) else {
                     throw error.adding(advice: "Your text is in \(file.path).")
                 }
@@ -72,15 +72,9 @@ struct EditCommand: WritingCommand {
         -> Bool
     {
         guard base.children.isEmpty, base.value == nil else { return base.children.isEmpty }
-        guard let own = try await DocumentKey.read([path.path], client)?.first, own.znodeValue == []
-        else { return false }
-        let folder = try await DocumentKey.read([path.path.parent ?? .root], client)?.first
-        let note = folder?.znodeValue.flatMap(DocumentNote.init) ?? DocumentNote()
-        let isEmptied = own["stat"]?.isOfEmptiedFolder == true
-        return note[Array(path.path.name)].typeName(of: [], isEmptied: isEmptied) != "object"
+        return try await !client.value(at: path.path, readAs: base).isObject
     }
 
-    private static let retypeCode: String = "retype"
     private static let waitAdvice: String =
         "the editor has ended at once. If it opens a window, make it wait, as with EDITOR='code --wait'"
 
@@ -104,12 +98,12 @@ struct EditCommand: WritingCommand {
             new.removeLast(new.dropLast().last == 0x0D ? 2 : 1)
         }
         guard new != old else { return Self.reportNoChange() }
-        guard let present = try await DocumentKey.read([path.path], client)?.first,
+        guard let present = try await client.znode(at: path.path),
             let version = present["stat"]?["version"]?.integer, present.znodeValue ?? [] == old
         else { throw .editConflict(of: ["\(path.path)"]) }
         let write = ValueWrite(
             path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype)
-        let done = try await write.send(new, client).answer
+        let done = try await write.send(new, client)
         let row = JSONWriter.object { json in
             json.member("op", "set")
             json.previewValues(of: path.path, old: old, new: new)
@@ -141,7 +135,7 @@ struct EditCommand: WritingCommand {
         let shownChanges = Preview(answer: try planned.json(), options: preview)
         guard retype || shownChanges.retypedKeys.isEmpty else {
             throw AviaryError(
-                .conflict, code: Self.retypeCode,
+                .conflict, code: .wouldRetype,
                 "nothing was changed, because this would change the type of \(shortList(shownChanges.retypedKeys)). Correct the text, or add --retype"
             )
         }

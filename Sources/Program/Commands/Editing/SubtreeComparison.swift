@@ -18,6 +18,10 @@ enum SubtreeComparison {
             rest = try await client.document(at: second, omitsParts: true)
         }
         hidden += new.hidden
+        if hidden.isEmpty {
+            old = try await client.value(at: first, readAs: old)
+            rest = try await client.value(at: second, readAs: rest)
+        }
         let changes = DocumentDifference(from: old, to: rest).changesOfValues
         let open = try await openPaths(
             among: changes.flatMap { [$0.path(below: first), $0.path(below: second)] }, client)
@@ -62,8 +66,4 @@ enum SubtreeComparison {
 
 extension Document {
     fileprivate var shownValue: [UInt8] { isObject || kind == .null ? json() : value ?? [] }
-
-    fileprivate var typeName: String {
-        isObject ? "object" : DocumentNote.Entry(type: notedType).typeName(of: value ?? [])
-    }
 }

@@ -13,8 +13,11 @@ extension JSONValue {
         return nil
     }
 
+    /// The same for people and programs, to whom a note is an empty value.
+    var ownValue: [UInt8]? { znodeValue.map { DocumentNote($0) == nil ? $0 : [] } }
+
     /// Whether a znode's value is neither empty nor a note.
-    var hasOwnValue: Bool { znodeValue.map { !$0.isEmpty && DocumentNote($0) == nil } == true }
+    var hasOwnValue: Bool { ownValue?.isEmpty == false }
 
     /// The value as JSON, on one line.
     var encoded: [UInt8] {

@@ -31,7 +31,10 @@ struct DocumentPlanner {
         self.change = change
         top = change.path
         edit = Edit(basis)
-        hasRoomForNote = Self.hasRoomForNote(change, in: basis.tree)
+        hasRoomForNote =
+            !basis.tree.hasQuotas
+            || KeyNotes(basis.tree).hasRoomForNote(
+                in: change.path, besides: change.document.sizeBytes)
         access = ReadAccess(basis.credentials)
         var part: Document? = change.document
         // A patch reads nothing of the folders that only lead to its members.
@@ -43,7 +46,8 @@ struct DocumentPlanner {
             if let znode = tree.find(top) { try reconcile(znode, at: top, to: part) } else {
                 try createTop()
             }
-        let notes = noteOfTop(as: shape)
+        var notes = noteOfTop(as: shape)
+        notes.planNames(ofNew: top, for: basis.credentials)
         try edit.add(notes)
     }
 
@@ -52,7 +56,7 @@ struct DocumentPlanner {
     private func noteOfTop(as shape: ZnodeShape) -> KeyNotes {
         var notes = KeyNotes(tree)
         guard case .leaf(let text) = shape, !edit.operations.isEmpty, let folder = top.parent,
-            !folder.isRoot, tree.find(folder) != nil
+            !folder.isRoot, tree.find(folder) != nil || tree.isInDocument(top)
         else { return notes }
         if text.isEmpty { notes.depend(on: folder) }
         guard notes.refusal(toNoteIn: folder, for: edit.basis.credentials) == nil else {
@@ -69,14 +73,6 @@ struct DocumentPlanner {
         guard !change.path.isRoot, hasRoomForNote else { return false }
         return tree.find(change.path).map { !tree.isEphemeral($0) } != false
             && KeyNotes(tree).refusal(toNoteIn: change.path, for: edit.basis.credentials) == nil
-    }
-
-    /// A note that is not needed must not make a write exceed a quota.
-    private static func hasRoomForNote(_ change: DocumentChange, in tree: DataTree) -> Bool {
-        guard let quota = tree.subtreeWithQuota(around: change.path).flatMap(tree.quota),
-            let limit = quota.limits.bytes
-        else { return true }
-        return quota.usage.bytes + Int64(change.document.sizeBytes + 256) <= limit
     }
 
     /// Refuses what a program has probably not meant, unless the request says `values=exact`.
@@ -221,19 +217,18 @@ struct DocumentPlanner {
         {
             data = NotePlan.marked(data)
         }
-        // Only a write of the znode itself turns an emptied folder into an empty text. The same holds for
-        // the undo of this write, if it turns an empty text into a folder.
+        // Only a write of the znode itself turns an emptied folder into an empty text. An empty text that
+        // becomes a folder is written too, so that an undo by a member of 0.9 brings it back.
         let readsAsText = !hasKeys && !stat.isOfEmptiedFolder && noted?.fits([]) != true
         let changesShape =
             childCount > 0
             ? readsAsText
-            : !wanted.isObject && wanted.kind == .string && (hasKeys || stat.pzxid > stat.mzxid)
+            : !wanted.isObject && wanted.kind == .string && (hasKeys || stat.isOfEmptiedFolder)
         if data != present || data.isEmpty && changesShape && !path.isRoot {
             try set(znode, at: path, to: data, before: place)
         }
         edit.require(condition, of: path)
-        // An emptied folder is an object without a note. It gets one if that is possible, because an export
-        // has no `pzxid`.
+        // An emptied folder is an object without a note. It gets one if that is possible, which lasts longer.
         let staysObject =
             wanted.isObject && data == present && stat.isOfEmptiedFolder && noted?.fits([]) != true
             && (!hasKeys || !hasRoomForNote

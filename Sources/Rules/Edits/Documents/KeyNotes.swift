@@ -75,6 +75,47 @@ package struct KeyNotes {
         set(wanted, of: key)
     }
 
+    /// Forgets the entry of a key that is deleted, where that is possible and harmless. An entry without
+    /// a key means nothing. But a folder whose note ends together with its last key would read as `""`.
+    mutating func removeEntry(of key: ZnodePath, for client: Credentials) {
+        guard let folder = key.parent, let znode = tree.find(folder),
+            tree.firstChild(of: znode, besides: [Array(key.name)]) != nil,
+            refusal(toNoteIn: folder, for: client) == nil
+        else { return }
+        set(Entry(), of: key)
+    }
+
+    /// In a document, a new path such as `example.org%2Ftier` stands for a name that no znode can have.
+    /// The missing folders above it also lose the types of earlier keys.
+    mutating func planNames(ofNew path: ZnodePath, for client: Credentials) {
+        guard tree.find(path) == nil, tree.isInDocument(path) else { return }
+        dependOnPlace(of: path)
+        for key in Array(tree.missingAncestors(of: path)) + [path] {
+            var wanted = key == path ? entry(of: key) : Entry(isEscaped: entry(of: key).isEscaped)
+            if EscapedName.standsForKey(key.name) { wanted.isEscaped = true }
+            guard wanted != entry(of: key), let folder = key.parent,
+                refusal(toNoteIn: folder, for: client) == nil
+            else { continue }
+            set(wanted, of: key)
+        }
+    }
+
+    /// The znode above a new key must not get a value meanwhile; see `PlanningContext.requireNoValue`.
+    mutating func dependOnPlace(of key: ZnodePath) {
+        guard let above = tree.nearestZnode(to: key), tree.holdsKeysOfDocument(above) else {
+            return
+        }
+        depend(on: tree.path(of: above))
+    }
+
+    /// Whether a quota has room for a note that is not needed, besides `bytes` more.
+    func hasRoomForNote(in folder: ZnodePath, besides bytes: Int = 0) -> Bool {
+        guard let quota = tree.subtreeWithQuota(around: folder).flatMap(tree.quota),
+            let limit = quota.limits.bytes
+        else { return true }
+        return quota.usage.bytes + Int64(bytes + 256) <= limit
+    }
+
     mutating func depend(on folder: ZnodePath) { dependencies.insert(folder) }
 
     /// The checks that fail if one of the `written` folders has changed, or another one that the plan
@@ -161,6 +202,11 @@ extension DataTree {
     /// Nil for a folder, and for a missing znode. The entries of a lock make no folder.
     func leafText(at path: ZnodePath) -> [UInt8]? {
         find(path).map(hasKeys) == false ? value(at: path) : nil
+    }
+
+    /// Whether a path is below the top of a document. Its znode need not exist.
+    func isInDocument(_ path: ZnodePath) -> Bool {
+        path.parent.flatMap(nearestZnode).map(holdsKeysOfDocument) == true
     }
 
     /// Whether a znode exists, and is no ephemeral.

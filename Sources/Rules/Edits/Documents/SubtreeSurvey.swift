@@ -5,23 +5,6 @@ package import Jute
 package import ZnodeTree
 
 extension DataTree {
-    /// Like `forEachChild`, without the system's znodes below the root.
-    package func forEachNonSystemChild(
-        of znode: ZnodeID, after name: [UInt8]? = nil, _ body: (ZnodeID) -> Bool
-    ) {
-        let hidden = parent(of: znode) == nil ? SystemPath.roots.compactMap(find) : []
-        forEachChild(of: znode, after: name) { hidden.contains($0) || body($0) }
-    }
-
-    /// The children that a document shows. The entries of locks are no keys.
-    func forEachKey(of znode: ZnodeID, _ body: (ZnodeID) -> Bool) {
-        forEachNonSystemChild(of: znode) { isLockEntry($0) || body($0) }
-    }
-
-    package func isLockEntry(_ znode: ZnodeID) -> Bool {
-        withName(of: znode) { EntryName.isShared($0) != nil }
-    }
-
     /// Whether a znode is protected, and its folder is open.
     func isProtectedPart(_ znode: ZnodeID) -> Bool {
         acl(of: znode).protects && parent(of: znode).map { acl(of: $0).protects } == false
@@ -39,10 +22,6 @@ extension DataTree {
                 return pending.count < limit
             }
         }
-    }
-
-    func hasKeys(_ znode: ZnodeID) -> Bool {
-        stat(of: znode).numChildren > 0 && firstChild(of: znode) != nil
     }
 }
 

@@ -42,8 +42,9 @@ package struct PlanningContext: Sendable {
 
     /// The ancestors that a transaction must create for a path, top down.
     ///
-    /// - Throws: `transaction-too-large` as soon as they do not fit into one.
+    /// - Throws: `transaction-too-large` as soon as they do not fit into one, and `would-retype`.
     package func missingAncestors(of path: ZnodePath) throws(Problem) -> [ZnodePath] {
+        try requireNoValue(above: path)
         var size = RequestSize()
         return try tree.missingAncestors(of: path).map { ancestor throws(Problem) in
             size.add(.create(CreateOperation(path: ancestor)))
@@ -52,6 +53,14 @@ package struct PlanningContext: Sendable {
             }
             return ancestor
         }
+    }
+
+    /// Refuses a new znode that would turn a value of a document into a folder.
+    func requireNoValue(above path: ZnodePath) throws(Problem) {
+        guard let above = path.parent.flatMap(tree.nearestZnode), !tree.isEphemeral(above),
+            tree.isValueOfDocument(above)
+        else { return }
+        throw Problem(TypeChange(.keyBelowValue, of: tree.path(of: above)), offersRetype: false)
     }
 
     func tooLargeProblem(_ size: RequestSize, path: ZnodePath? = nil, advice: String) -> Problem {

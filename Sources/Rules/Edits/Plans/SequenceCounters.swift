@@ -13,8 +13,8 @@ package import ZnodeTree
 package struct SequenceCounters: Sendable {
     /// The next free number of each folder. Nothing records which folders are queues.
     private var next: [ZnodePath: Int32] = [:]
-    /// Former folders that held an empty text. After a pair, they would read as `{}`.
-    private var emptyTexts: Set<ZnodePath> = []
+    /// The folders that the client may not write.
+    private var readOnly: Set<ZnodePath> = []
     /// The folders in which the client may not create or delete.
     private var closed: Set<ZnodePath> = []
     /// The folders with sequential children whose counters cannot be raised.
@@ -30,23 +30,19 @@ package struct SequenceCounters: Sendable {
     package mutating func add(_ deletion: Change, for identities: [Identity]?) {
         let counter = deletion.znode.stat.sequenceCounter
         guard counter > next[deletion.path] ?? 0 else { return }
-        var needed: [Permissions] = [.create, .delete]
-        if next.updateValue(counter, forKey: deletion.path) == nil,
-            deletion.znode.stat.dataLength == 0, !deletion.znode.stat.isOfEmptiedFolder
-        {
-            emptyTexts.insert(deletion.path)
-            needed.append(.write)
-        }
-        if let identities,
-            !needed.allSatisfy({
-                AccessPolicy.allows($0, to: identities, by: deletion.znode.acl)
-            })
-        {
-            closed.insert(deletion.path)
+        next[deletion.path] = counter
+        guard let identities, case let acl = deletion.znode.acl else { return }
+        if !Self.canRaise(with: identities, under: acl) { closed.insert(deletion.path) }
+        if !AccessPolicy.allows(.write, to: identities, by: acl) { readOnly.insert(deletion.path) }
+    }
+
+    static func canRaise(with identities: [Identity], under acl: [ACL]) -> Bool {
+        [Permissions.create, .delete].allSatisfy {
+            AccessPolicy.allows($0, to: identities, by: acl)
         }
     }
 
-    /// For a folder that a plan itself deletes and creates again.
+    /// For a folder that a plan copies, imports, or deletes and creates again.
     mutating func keep(_ counter: Int32, of folder: ZnodePath) {
         if counter > next[folder] ?? 0, counter <= Self.maxCounter { next[folder] = counter }
     }
@@ -64,14 +60,18 @@ package struct SequenceCounters: Sendable {
 
     /// The pairs that a plan needs, by the path of the creation that they must follow. Those of
     /// folders that another client has created again, and that get no child, are under `/`.
+    ///
+    /// `isEmptyText` picks the former folders that must read as `""`. A pair alone would make them `{}`.
     func pairs(
-        for operations: some Sequence<Operation>, in tree: DataTree, except: [ZnodePath] = []
+        for operations: some Sequence<Operation>, in tree: DataTree, except: [ZnodePath] = [],
+        isEmptyText: (ZnodePath) -> Bool
     ) throws(Problem)
         -> [ZnodePath: [Operation]]
     {
         if next.isEmpty { return [:] }
         var results: [ZnodePath: (counter: Int32, creation: ZnodePath)] = [:]
         var rewrites: [ZnodePath: Operation] = [:]
+        let emptyTexts = Set(next.keys.filter(isEmptyText))
         var untouched = Set(next.keys).subtracting(emptyTexts).subtracting(stuckQueues)
         for operation in operations {
             if case .delete(let path, _) = operation { untouched.remove(path) }
@@ -94,6 +94,7 @@ package struct SequenceCounters: Sendable {
         for (folder, result) in results.sorted(by: { $0.key < $1.key }) {
             guard let wanted = next[folder], result.counter < wanted else { continue }
             if stuckQueues.contains(folder) { throw Self.stuckProblem(folder) }
+            if emptyTexts.contains(folder), readOnly.contains(folder) { continue }
             let digits = String(wanted - 1)
             let child = folder.appending(
                 Self.prefix + (String(repeating: "0", count: 10 - digits.count) + digits).utf8)

@@ -130,23 +130,18 @@ package struct SubtreeCopy: Sendable {
                 try edit.skip(tree.path(of: child.id))
             }
             pending += lasting.reversed().map { (znode: $0.id, folder: path, parentACL: acl) }
-            // Its counter makes a queue go on with new numbers, and an emptied folder stay a folder.
-            let stat = tree.stat(of: znode)
-            let isEmptied =
-                lasting.isEmpty && stat.isOfEmptiedFolder
-                && (children.isEmpty || tree.hasKeys(znode))
-            let isQueue = lasting.contains {
-                ZnodePath.root.appending($0.name).sequenceNumber != nil
+            let identities = edit.basis.credentials.identities
+            guard lasting.isEmpty || AccessPolicy.allows(.create, to: identities, by: acl) else {
+                throw Problem(.forbidden, Self.closedFolderDetail, path: tree.path(of: znode))
             }
-            if isEmptied || isQueue,
-                [Permissions.create, .delete].allSatisfy({
-                    AccessPolicy.allows($0, to: edit.basis.credentials.identities, by: acl)
-                })
+            // A lock makes no folder of an empty text.
+            if let counter = tree.counterToKeep(of: znode), children.isEmpty || tree.hasKeys(znode),
+                SequenceCounters.canRaise(with: identities, under: acl)
             {
-                counters.keep(stat.sequenceCounter, of: path)
+                counters.keep(counter, of: path)
             }
         }
-        edit.counterPairs = try counters.pairs(for: edit.operations, in: tree)
+        edit.counterPairs = try counters.pairs(for: edit.operations, in: tree) { _ in false }
     }
 
     /// The history of the old path has the value too, so that path gets the new ACL first.
@@ -157,6 +152,11 @@ package struct SubtreeCopy: Sendable {
         write.prepares = .missing
         edit.preparation.append(write)
     }
+
+    private static let closedFolderDetail: String = """
+        The copy of this folder gets the same ACL, which does not let you create its children. Add the \
+        permission create to that ACL first. Or let an administrator use `aviary export` and `aviary import`.
+        """
 
     private static let publicDetail: String = """
         This value would become public, because anybody can read its new subtree. Set acl to keep to \
@@ -172,16 +172,16 @@ package struct SubtreeCopy: Sendable {
     private func entries(_ basis: PlanningContext) throws(Problem) -> KeyNotes {
         var notes = KeyNotes(basis.tree)
         var entry = notes.effectiveEntry(of: source)
-        entry.isEscaped = entry.isEscaped && destination.name.contains(EscapedName.percent)
+        entry.isEscaped =
+            entry.isEscaped
+            && (destination.name == source.name || EscapedName.standsForKey(destination.name))
         if isMove, let folder = source.parent, notes.entry(of: source) != KeyNotes.Entry() {
             notes.depend(on: folder)
-            // An entry without a key means nothing, so it may stay.
-            if notes.refusal(toNoteIn: folder, for: basis.credentials) == nil {
-                notes.set(KeyNotes.Entry(), of: source)
-            }
+            notes.removeEntry(of: source, for: basis.credentials)
         }
         try notes.planEntry(
             entry, to: destination, text: basis.tree.leafText(at: source), for: basis.credentials)
+        notes.planNames(ofNew: destination, for: basis.credentials)
         return notes
     }
 }

@@ -15,6 +15,8 @@ package struct UndoPlanner: Sendable {
     /// The ephemerals that the transaction has deleted. They belonged to sessions, so none returns.
     private let skipped: [ZnodePath]
     private let zxid: Zxid
+    /// The stats before the transaction, of the znodes that were empty and had no children.
+    private var emptyBefore: [ZnodePath: Stat] = [:]
     /// The deepest path that contains all changes.
     package let top: ZnodePath
     private let credentials: Credentials
@@ -36,6 +38,7 @@ package struct UndoPlanner: Sendable {
         zxid = transaction.zxid
         self.top = top
         self.credentials = credentials
+        emptyBefore = Self.emptyLeaves(before: transaction.changes)
         var access = OwnerAccess(credentials)
         guard all.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.mayRead($0) })
         else { throw OwnerAccess.hidden }
@@ -49,6 +52,19 @@ package struct UndoPlanner: Sendable {
                 .cannotUndo, "An ephemeral znode belongs to its session.", path: change.path)
             throw hasOthers ? suggestingRollback(problem, inSteps: false) : problem
         }
+    }
+
+    private static func emptyLeaves(before changes: [Change]) -> [ZnodePath: Stat] {
+        var first: [ZnodePath: Stat?] = [:]
+        for change in changes {
+            if first[change.path] == nil { first[change.path] = .some(change.znodeBefore?.stat) }
+            if let folder = change.path.parent, first[folder] == nil,
+                let before = change.parentBefore
+            {
+                first[folder] = before.stat
+            }
+        }
+        return first.compactMapValues(\.self).filter { $1.dataLength == 0 && $1.numChildren == 0 }
     }
 
     /// Adds the rollbacks that bring back the state before the transaction.
@@ -115,12 +131,19 @@ package struct UndoPlanner: Sendable {
                     try requireUnchanged(
                         after: change, forgotten: forgotten, notes: &present, edit: &edit)
                 }
+                if change.kind == .deleted, !touched.contains(change.path.parent ?? .root) {
+                    try basis.requireNoValue(above: change.path)
+                    restored.dependOnPlace(of: change.path)
+                }
                 try add(
                     inverseOperation(of: change, in: basis.tree, touched), undoing: change, &edit)
             }
             try restoreEntries(besides: edit, in: returned, &restored)
+            try edit.restoreEmptyValues(emptyBefore, notes: &restored)
             try edit.add(restored)
-            edit.counterPairs = try counters.pairs(for: edit.operations, in: basis.tree)
+            edit.counterPairs = try counters.pairs(for: edit.operations, in: basis.tree) {
+                emptyBefore[$0]?.isOfEmptyText == true
+            }
             try edit.finish(within: top)
         } catch  where error.code == .transactionTooLarge {
             var problem = error

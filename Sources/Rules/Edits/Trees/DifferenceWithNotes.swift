@@ -18,7 +18,8 @@ package struct DifferenceWithNotes: Sendable {
     /// The entry of the top is outside the subtree, so its folder needs a guard of its own.
     let outerGuards: [TransactionStep]
 
-    init(_ change: TreeChange, _ basis: PlanningContext) throws(Problem) {
+    init(_ folders: FormerFolders, _ basis: PlanningContext) throws(Problem) {
+        let change = folders.change
         var merger = NoteMerger(change, basis.tree)
         try merger.mergeTop(for: basis.credentials)
         rewrites = merger.notes.values.map { ($0.folder, $0.data) }
@@ -37,7 +38,9 @@ package struct DifferenceWithNotes: Sendable {
                     folder, target.mode(of: znode), data: value, acl: target.acl(of: znode))
             }
         }
-        let znodes = TreeDifference(from: basis.tree, to: target, at: change.path, change.rules)
+        let znodes = TreeDifference(
+            from: basis.tree, to: target, at: change.path, change.rules,
+            rewriting: folders.emptyTexts)
         let written = Set(
             (znodes.change + znodes.delete).map(\.current)
                 + rewrites.map { basis.tree.find($0.path) })
@@ -68,18 +71,15 @@ private struct NoteMerger {
 
     mutating func mergeTop(for client: Credentials) throws(Problem) {
         let key = change.path
-        guard let folder = key.parent else { return }
+        if key.isRoot { return }
         let wanted = change.top.replacing(notes.entry(of: key))
         switch resolution(of: key) {
         case .written:
             try notes.planEntry(wanted, to: key, text: change.target.leafText(at: key), for: client)
+            notes.planNames(ofNew: key, for: client)
         case .stays: checkConflict(of: key, with: wanted)
         case .excepted: preconditionFailure("the top is never left out")
-        case .absent:
-            // An entry without a key means nothing, so it may stay.
-            if tree.find(key) != nil, notes.refusal(toNoteIn: folder, for: client) == nil {
-                notes.set(.init(), of: key)
-            }
+        case .absent: if tree.find(key) != nil { notes.removeEntry(of: key, for: client) }
         }
     }
 

@@ -41,10 +41,11 @@ package struct TreePlan: PlannedChange {
     ///   `extendedTypesEnabled` is off.
     init(_ change: TreeChange, _ basis: PlanningContext) throws(Problem) {
         self.change = change
-        noted = try DifferenceWithNotes(change, basis)
+        let folders = FormerFolders(change, basis)
+        noted = try DifferenceWithNotes(folders, basis)
         origins = change.origins(in: noted.znodes, hasBegun: basis.progress.hasBegun)
         var hash = SHA256()
-        var counters = change.counters
+        var counters = folders.change.counters
         for index in 0..<stepCount {
             let step = self.step(index)
             let body = step.operation.body
@@ -69,7 +70,8 @@ package struct TreePlan: PlannedChange {
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
         let operations = (0..<stepCount).lazy.map { [self] in step($0).operation }
         counterPairs = try counters.pairs(
-            for: operations, in: basis.tree, except: change.rules.except)
+            for: operations, in: basis.tree, except: change.rules.except
+        ) { change.target.stat(of: $0)?.isOfEmptyText == true }
         fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all().write)
         guard fits, isAtomic, basis.progress.collisions > 0 else { return }
         if !change.rules.prunes, !difference.change.contains(where: \.isRecreated) {

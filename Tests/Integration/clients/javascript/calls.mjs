@@ -343,3 +343,11 @@ scenario('idle sessions are few, and end', async (a, path) => {
   await b.close()
   assert(!await isOpen(a, id))
 })
+
+scenario("a document's note is an empty value", async (a, path) => {
+  const { zxid: since } = await a.set(path, '')
+  await a.patchDocument(path, { pin: '1234' })
+  const events = a.events(path, { since, scope: 'node' })
+  deepEqual([(await events.next()).value.text, (await a.get(path)).text], ['', ''])
+  await events.return()
+})

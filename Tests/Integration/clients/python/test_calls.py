@@ -227,3 +227,10 @@ def test_events_of_several_pages_come_once_and_in_order(client, path):
     for count in (1, len(paths)):
         events = itertools.islice(client.events(path, since=since), count)
         assert [event.path for event in events] == paths[:count]
+
+
+def test_a_note_is_an_empty_value(client, path):
+    since = client.set(path, "").zxid
+    client.patch_document(path, {"pin": "1234"})
+    event = next(event for event in client.events(path, since=since) if event.type == "changed")
+    assert (event.path, event.data, client.get(path).data) == (path, b"", b"")

@@ -152,32 +152,33 @@ struct FileTests {
         #expect(throws: AviaryError.self) { try EnvFile("A=${B}") }
         let known = try Document(json: Array(#"{"pin":"a","pool":1,"nil":null}"#.utf8))
         let file = try EnvFile("PIN=12\nPOOL='2'\nNIL=\nA=3\nB=\"3\"\nC=1.10\nD=true")
-        let texts = try EnvironmentVariables.document(of: file, like: known.asTexts)
+        let texts = try EnvironmentVariables.source(of: file, like: known.asTexts).document
         #expect(
             compact(texts.typed(like: known))
                 == #"{"A":3,"B":"3","C":"1.10","D":true,"nil":null,"pin":"12","pool":2}"#)
     }
 
-    @Test func `a variable that a shell would run is left out, and its znode is kept`() throws {
+    @Test func `a variable that a shell would run is refused, and an old file keeps its znode`()
+        throws
+    {
         let document = try Document(
             json: Array(#"{"db":{"host":"it's $HOME"},"path":"/x","random":"x[$(y)]"}"#.utf8))
-        var warnings: [String] = []
-        let text = try DocumentOptions.parse(["--format", "env", "--allow", "PATH"]).text(
-            of: document, isCompact: false
-        ) { warnings.append($0) }
-        let file = try EnvFile(String(decoding: text, as: UTF8.self))
-        #expect(
-            file.values.keys.sorted() == ["DB_HOST", "PATH"] && warnings.count == 1)
-        #expect(try EnvironmentVariables.document(of: file, like: document) == document)
+        let options = try DocumentOptions.parse(["--format", "env", "--allow", "PATH"])
+        #expect { try options.text(of: document, isCompact: false) } throws: {
+            "\($0)".contains("add --allow RANDOM.")
+        }
+        let file = try EnvFile("# aviary keeps: RANDOM\nDB_HOST=\"it's \\$HOME\"\nPATH=/x")
+        #expect(try EnvironmentVariables.source(of: file, like: document).document == document)
     }
 
     @Test func `variables can keep their case`() throws {
         let file = try EnvFile("no_proxy=a\nNO_PROXY='${no_proxy}'")
         #expect(throws: AviaryError.self) {
-            try EnvironmentVariables.document(of: file, like: Document(children: []))
+            try EnvironmentVariables.source(of: file, like: Document(children: []))
         }
-        let document = try EnvironmentVariables.document(
-            of: file, like: Document(children: []), keepsCase: true)
+        let document = try EnvironmentVariables.source(
+            of: file, like: Document(children: []), keepsCase: true
+        ).document
         #expect(
             try EnvironmentVariables(document, keepsCase: true).all == [
                 "no_proxy": "a", "NO_PROXY": "${no_proxy}",

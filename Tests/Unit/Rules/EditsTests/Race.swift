@@ -82,11 +82,13 @@ struct Writer: CustomTestStringConvertible, Sendable {
         }
     }
 
-    /// `aviary set`, which knows nothing of notes. It overwrites none.
+    /// A client of ZooKeeper, which knows nothing of notes and types. It overwrites no note.
     static func set(_ path: ZnodePath, _ text: String) -> Writer {
         Writer(testDescription: "set \(path) \(text)") { basis in
-            basis.tree.find(path).flatMap(basis.tree.note) == nil
-                ? PlannedWrite(write: .put(path, data: Array(text.utf8), .none, nil)) : nil
+            var step = TransactionStep(.setData(path: path, data: Array(text.utf8), version: -1))
+            step.isUpsert = true
+            return basis.tree.find(path).flatMap(basis.tree.note) == nil
+                ? PlannedWrite(write: .transaction([step])) : nil
         }
     }
 

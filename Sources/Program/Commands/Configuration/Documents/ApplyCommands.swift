@@ -159,7 +159,7 @@ struct DiffCommand: ClientCommand {
         else { return nil }
         let isLocal = access(name, F_OK) == 0 || errno != ENOENT
         guard !isLocal || FolderSource.isFolder(name) else { return nil }
-        let znode = try await DocumentKey.read([path], client)?.first
+        let znode = try await client.znode(at: path)
         guard isLocal else {
             if znode?[cell: "code"] == "no-node" {
                 throw AviaryError(.usage, "\(name): No such file or directory, and no such znode")

@@ -7,6 +7,7 @@ struct DocumentFeed: Sendable {
     private let client: EnsembleClient
     private let path: ZnodePath
     private let options: FollowOptions
+    private let values: Document.Values
     private let cache: DocumentCache?
     /// The last document of a node.
     private var lastRead: Document?
@@ -26,7 +27,9 @@ struct DocumentFeed: Sendable {
         self.client = client
         self.path = path.path
         self.options = options
-        follower = DocumentFollower(client, path.path, values: values)
+        self.values = values
+        // Only the exact view tells a list from a text.
+        follower = DocumentFollower(client, path.path, values: .exact)
         cache = options.cache.map {
             DocumentCache(
                 file: $0, endpoints: client.endpoints.map(\.description), path: path.text,
@@ -89,7 +92,12 @@ struct DocumentFeed: Sendable {
     private mutating func state(of document: Document) async -> DocumentState {
         let name = cache == nil ? nil : await ensembleName.read(from: client, at: follower.zxid)
         lastRead = document
-        return DocumentState(document: document, zxid: follower.zxid ?? "", ensemble: name)
+        return DocumentState(
+            document: view(of: document), zxid: follower.zxid ?? "", ensemble: name)
+    }
+
+    private func view(of exact: Document) -> Document {
+        values == .text ? exact.withListsOnOneLine.asTexts : exact.withListsOnOneLine
     }
 
     private func newestStaleState(_ cached: DocumentState?) async throws(AviaryError)
@@ -118,7 +126,7 @@ struct DocumentFeed: Sendable {
             let answer = try await node.send(follower.localRead, within: .zero)
             return .success(
                 DocumentState(
-                    document: try Document(answer), zxid: answer.zxid ?? "",
+                    document: view(of: try Document(answer)), zxid: answer.zxid ?? "",
                     ensemble: cache == nil ? nil : await EnsembleName.fetch(node)))
         } catch {
             return error.refusesCredentials

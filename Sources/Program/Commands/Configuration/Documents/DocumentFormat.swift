@@ -40,9 +40,9 @@ struct DocumentOptions: ParsableArguments {
         }
     }
 
-    /// The view to read. Variables have no types.
+    /// The view to read. Variables have no types, but only the exact view tells a list from a text.
     func view(_ connection: ConnectionOptions) throws(AviaryError) -> Document.Values {
-        format == .env ? .text : try connection.values(stated: values) ?? .exact
+        format == .env ? .exact : try connection.values(stated: values) ?? .exact
     }
 
     /// The text, without a newline at its end.
@@ -50,23 +50,18 @@ struct DocumentOptions: ParsableArguments {
         throws(AviaryError) -> [UInt8]
     {
         switch format ?? .json {
-        case .json: return document.json(indent: isCompact ? nil : 0)
+        case .json: return isCompact ? document.withListsOnOneLine.json() : document.json(indent: 0)
         case .yaml: return Array(YAMLWriter().text(of: document).utf8)
         case .env:
-            var variables = try EnvironmentVariables(
-                document, prefix: prefix ?? "", keepsCase: keepCase)
-            let leftOut = variables.removeDangerous(except: allow, isForShell: true)
-            for name in leftOut {
-                warn(
-                    "warning: \(name) is left out, because it controls shells or programs; --allow \(name) prints it"
-                )
-            }
+            let variables = try EnvironmentVariables(
+                document.withListsOnOneLine.asTexts, prefix: prefix ?? "", keepsCase: keepCase)
+            try variables.requireHarmless(except: allow, isForShell: true)
             for name in variables.all.filter({ $1.utf8.contains(0x0D) }).keys.sorted() {
                 warn(
                     "warning: \(name) has a carriage return, which a shell reads as \\r; `aviary exec` passes it on unchanged"
                 )
             }
-            return Array(EnvFile.text(of: variables.all, leftOut: leftOut).utf8)
+            return Array(EnvFile.text(of: variables.all).utf8)
         }
     }
 }

@@ -22,8 +22,8 @@ struct EnvironmentVariables: Equatable {
 
     /// The document for the lines of a `.env` file. A name means the znode that `present` has for it, or
     /// else a new child of this name. A value without quotes has the type that it spells.
-    static func document(of file: EnvFile, like present: Document, keepsCase: Bool = false)
-        throws(AviaryError) -> Document
+    static func source(of file: EnvFile, like present: Document, keepsCase: Bool = false)
+        throws(AviaryError) -> ParsedSource
     {
         let known = places(in: present, prefix: "", keepsCase)
         let lines = Dictionary(grouping: file.values.map { (names: [$0], value: $1) }) {
@@ -51,7 +51,9 @@ struct EnvironmentVariables: Equatable {
             return Document(
                 value: value, children: below.map { .init($0, document(of: $1, level: level + 1)) })
         }
-        return document(of: all, level: 0)
+        var source = ParsedSource(document(of: all, level: 0))
+        source.quotedKeys = Set(quoted.map { $0.map { Array($0.utf8) } })
+        return source
     }
 
     /// The keys whose variables differ between two documents, such as `db/host`, in order.
@@ -65,16 +67,19 @@ struct EnvironmentVariables: Equatable {
         return Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
     }
 
-    /// Removes the variables with which a writer of the subtree could run code on this machine.
-    ///
-    /// - Returns: Their names.
-    mutating func removeDangerous(except allowed: [String], isForShell: Bool = false) -> [String] {
+    /// Refuses the variables with which a writer of the subtree could run code on this machine. Leaving
+    /// them out would give a program only a part of its configuration.
+    func requireHarmless(except allowed: [String], isForShell: Bool = false) throws(AviaryError) {
         let names = all.keys.filter {
             (Self.isDangerous($0.uppercased()) || isForShell && Self.ofShells.contains($0[...]))
                 && !allowed.contains($0)
         }.sorted()
-        for name in names { all[name] = nil }
-        return names
+        if names.isEmpty { return }
+        let options = names.prefix(8).map { "--allow \($0)" }.joined(separator: " ")
+        throw AviaryError(
+            .conflict,
+            "\(shortList(names)) can control shells or programs. If you trust the writers of this subtree, add \(options). Or give all names a --prefix, such as APP_"
+        )
     }
 
     /// A shell evaluates what is assigned to these, or refuses or ignores the assignment.

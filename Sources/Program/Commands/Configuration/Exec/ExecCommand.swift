@@ -213,10 +213,8 @@ struct ExecCommand: ClientCommand {
         if document.children.isEmpty {
             printNotice("\(path.path) has no children, so there are no variables")
         }
-        var variables = try EnvironmentVariables(document, prefix: prefix, keepsCase: keepCase)
-        for name in variables.removeDangerous(except: allow) {
-            printNotice("\(name) is not set; --allow \(name) would set it")
-        }
+        let variables = try EnvironmentVariables(document, prefix: prefix, keepsCase: keepCase)
+        try variables.requireHarmless(except: allow)
         // With more, Linux would refuse the start, after the running program has been stopped.
         let sizes = variables.all.map { $0.utf8.count + $1.utf8.count + 10 }
         guard sizes.allSatisfy({ $0 < 128 << 10 }),

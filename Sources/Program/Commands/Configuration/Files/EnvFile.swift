@@ -9,7 +9,7 @@ struct EnvFile {
     private(set) var values: [String: [UInt8]] = [:]
     /// The variables whose values are in quotes.
     private(set) var quoted: Set<String> = []
-    /// The variables that `aviary get` has left out. Their znodes must stay as they are.
+    /// The variables that `aviary get` of 0.9 has left out of this file. Their znodes must stay as they are.
     private(set) var kept: [String] = []
     /// The lines that a shell would read differently.
     private var unexpanded: [String] = []
@@ -126,9 +126,9 @@ struct EnvFile {
         AviaryError(.usage, "line \(line): \(text)")
     }
 
-    /// A shell that reads this text runs no part of a value, if the dangerous names are in `leftOut`.
-    static func text(of variables: [String: String], leftOut: [String] = []) -> String {
-        (leftOut.map { mark + $0 } + lines(of: variables)).joined(separator: "\n")
+    /// A shell that reads this text runs no part of a value, unless a name is dangerous.
+    static func text(of variables: [String: String]) -> String {
+        lines(of: variables).joined(separator: "\n")
     }
 
     private static func lines(of variables: [String: String]) -> [String] {

@@ -31,6 +31,8 @@ struct ParsedSource {
     var isOneOfSeveral: Bool = false
     /// The YAML keys with nothing after their colon, each as the names from the top.
     var emptyKeys: Set<[[UInt8]]> = []
+    /// The keys whose values a `.env` file has in quotes.
+    var quotedKeys: Set<[[UInt8]]> = []
     /// The line of each key, if the format tells it.
     var lines: [[[UInt8]]: Int] = [:]
 

@@ -31,7 +31,7 @@ struct Source {
             // A client may write keys of a document that it cannot read. The preview still shows the types.
         }
         var reading = try read(like: known)
-        reading.document = reading.document.typed(like: known)
+        reading.document = reading.document.typed(like: known, quoted: reading.quotedKeys)
         return reading
     }
 
@@ -71,9 +71,10 @@ struct Source {
             let slip =
                 source.hasSuffix(".properties")
                 ? ["Java's escapes and comments need --format properties"] : []
-            let texts = try EnvironmentVariables.document(
+            var reading = try EnvironmentVariables.source(
                 of: file, like: known.asTexts, keepsCase: keepCase)
-            return ParsedSource(texts, remarks: slip + (keepCase ? [] : file.remarksOnCase))
+            reading.remarks = slip + (keepCase ? [] : file.remarksOnCase)
+            return reading
         }
     }
 

@@ -35,9 +35,9 @@ final class CutOffNode: WrappedNode {
     ) {
         let isFirst = !hasWritten.exchange(true, ordering: .relaxed)
         if isFirst, let rival {
-            node.submit(
-                rival, Caller(identities: [Identity(scheme: "super", id: "")]), timeout: timeout
-            ) { _ in }
+            var other = Caller(identities: [Identity(scheme: "super", id: "")])
+            other.mayRetype = true
+            node.submit(rival, other, timeout: timeout) { _ in }
         }
         let due = DispatchTime.now() + .seconds(isFirst ? delay : 0)
         node.submit(write, caller, timeout: timeout) { outcome in
