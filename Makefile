@@ -220,6 +220,12 @@ leaks: ## Search for leaks of secrets in random operations: 10,000 seeds, or `SE
 	$(BUILD_RELEASE) --product Fuzz
 	.build/release/Fuzz --leaks $(or $(SEEDS),10000)
 
+.PHONY: values
+values: build ## Search for values that change on their way: 10,000 seeds, or `SEEDS=…`.
+	$(FRESH_SEED)
+	AVIARY_VALUE_SEED=$$AVIARY_SEED AVIARY_VALUE_SEEDS=$(or $(SEEDS),10000) \
+		swift test --skip-build --no-parallel --filter ValueSearchTests
+
 .PHONY: schemathesis
 schemathesis: release ## Compare a live ensemble with the OpenAPI document: 30 minutes, or `MINUTES=…`.
 	@scripts/install-dependencies test

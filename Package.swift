@@ -495,7 +495,10 @@ let package = Package(
             .client, "AviaryKitTests", uses: ["AviaryKit", "CallSimulation"], exclude: ["Traces"]),
         .tests(
             .program, "CommandsTests",
-            uses: ["AviaryKit", "Commands", "JSON", "Jute", "Simulation", arguments]),
+            uses: [
+                "AviaryKit", "Commands", "GatewayTesting", "HTTPServer", "JSON", "Jute",
+                "Simulation", arguments,
+            ]),
         .tests(
             .program, "ProxyTests",
             uses: [

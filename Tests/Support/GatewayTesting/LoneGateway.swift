@@ -170,6 +170,23 @@ extension Gateway {
     }
 }
 
+extension HTTPResponse {
+    /// The body, with all that its stream gives.
+    package var wholeBody: [UInt8] {
+        get async {
+            guard let stream else { return body }
+            var (all, piece) = (body, [UInt8](repeating: 0, count: 4_096))
+            while true {
+                switch piece.withUnsafeMutableBytes({ stream.next(into: $0) {} }) {
+                case .bytes(let count): all += piece[..<count]
+                case .drained: await Task.yield()
+                case .end, .closed: return all
+                }
+            }
+        }
+    }
+}
+
 package enum LoneGatewayError: Error {
     case neverReady
     /// The number of held requests, which is not the expected one.

@@ -94,16 +94,8 @@ extension LoneGateway {
         var headers = client == .anonymous ? [] : [("Authorization", "Bearer \(client.token)")]
         if let tag = request.ifMatch { headers.append(("If-Match", tag)) }
         let response = await send(request.method, request.target, request.body, headers)
-        var body = response.body
-        var piece = [UInt8](repeating: 0, count: response.stream == nil ? 0 : 4_096)
-        reading: while let stream = response.stream {
-            switch piece.withUnsafeMutableBytes({ stream.next(into: $0) {} }) {
-            case .bytes(let count): body += piece[..<count]
-            case .drained: await Task.yield()
-            case .end, .closed: break reading
-            }
-        }
-        return Answer(status: response.status, tag: response.headers["ETag"], body: body)
+        return Answer(
+            status: response.status, tag: response.headers["ETag"], body: await response.wholeBody)
     }
 }
 

@@ -5,13 +5,13 @@ import Testing
 @testable import aviary
 
 @Suite struct RepeatedOptionsTests {
-    /// The warnings for a line that the parser accepts.
-    private func warnings(_ line: String) throws -> [String] {
+    /// The mistakes for a line that the parser accepts.
+    private func mistakes(_ line: String) throws -> [String] {
         let words = line.split(separator: " ").map(String.init)
         let command = type(of: try Aviary.parseAsRoot(words))
         let repeated = RepeatedOptions(in: words)
         guard repeated.arePossible else { return [] }
-        return repeated.warnings(
+        return repeated.mistakes(
             for: try ValueOption.table(of: command, spellings: repeated.spellings))
     }
 
@@ -19,35 +19,44 @@ import Testing
         [command] + command.configuration.subcommands.flatMap(descendants)
     }
 
-    @Test func `the warning has the option, the ignored values and the form for several`() throws {
+    @Test func `the message has the option, its values and the form for several`() throws {
         #expect(
-            try warnings("lock /job -e a:1 --endpoints=b:1 -e a:1 -e=c:1 -- ./job") == [
-                "only the last --endpoints counts. Ignored: 'a:1', 'b:1'. For several values, write --endpoints a,b,c"
+            try mistakes("lock /job -e a:1 --endpoints=b:1 -e a:1 -e=c:1 -- ./job") == [
+                "--endpoints takes one value, but has 3: 'a:1', 'b:1', 'c:1'. For several values, write --endpoints a,b,c"
             ])
     }
 
     @Test(arguments: [
-        ("history /a -n 1 --limit 2", "--limit counts. Ignored: '1'"),
-        ("rm /a -re a -fe b", "Ignored: 'a'. For several values, write --endpoints a,b,c"),
+        ("history /a -n 1 --limit 2", "'1', '2'. Keep one of them"),
+        ("rm /a -re a -fe b", "'a', 'b'. For several values, write --endpoints a,b,c"),
         ("register /a x --check tcp://a:1 --check http://b/up", "--check-command 'A && B'"),
         ("register /a x --check-command a --check-command b", "--check-command 'A && B'"),
         ("events --types created --types deleted", "write --types a,b,c"),
         ("certificates d --nodes a --nodes b", "write --nodes a,b,c"),
-        ("local --nodes 1 --nodes 3", "Ignored: '1'"),
+        ("local --nodes 1 --nodes 3", "'1', '3'. Keep one of them"),
         ("access trust a https://a --audience x --audience y", "under a second name"),
-        ("access --timeout 1s --timeout 2s", "Ignored: '1s'"),
+        ("access --timeout 1s --timeout 2s", "'1s', '2s'. Keep one of them"),
         ("serve --http-hosts a --http-hosts=b", "write --http-hosts a,b,c"),
-        ("serve --http-insecure --myid 1 --http-insecure false", "Ignored: 'true'"),
-        ("config check f --server-1 a:1:2 --server-2 b:1:2 --server-1 c:1:2", "'a:1:2'"),
-        ("get /a --cert a\u{1B}[2J\r\nb --cert c", #"'a\u001b[2J\u000d\nb'"#),
+        (
+            "serve --http-insecure --myid 1 --http-insecure false",
+            "'true', 'false'. Keep one of them"
+        ),
+        (
+            "config check f --server-1 a:1:2 --server-2 b:1:2 --server-1 c:1:2",
+            "'a:1:2', 'c:1:2'. Keep one of them"
+        ),
+        (
+            "get /a --cert a\u{1B}[2J\r\nb --cert c",
+            #"'a\u001b[2J\u000d\nb', 'c'. Keep one of them"#
+        ),
         (
             "get /a -e http://a:1/path?key -e b",
-            "'http://a:1/…'. For several values, write --endpoints a,b,c"
+            "'http://a:1/…', 'b'. For several values, write --endpoints a,b,c"
         ),
     ])
-    func `a lost value gets one warning`(line: String, end: String) throws {
-        let warnings = try warnings(line)
-        #expect(warnings.map { $0.hasSuffix(end) } == [true], "\(warnings)")
+    func `two values are one mistake`(line: String, end: String) throws {
+        let mistakes = try mistakes(line)
+        #expect(mistakes.map { $0.hasSuffix(end) } == [true], "\(mistakes)")
     }
 
     @Test(arguments: [
@@ -56,8 +65,8 @@ import Testing
         "exec /a --allow A --allow B -- env", "invite -e a --expires 1h",
         "serve --http-insecure --http-insecure=true", "serve --server-1 a:1:2 --server-2 b:1:2",
     ])
-    func `nothing is lost, so there is no warning`(line: String) throws {
-        #expect(try warnings(line) == [])
+    func `nothing is lost, so nothing is refused`(line: String) throws {
+        #expect(try mistakes(line) == [])
     }
 
     @Test(arguments: [
@@ -73,8 +82,8 @@ import Testing
         "serve --data-dir --http-token=HUSH --data-dir b",
         "init --address a --http-tls-password HUSH --http-tls-password b",
     ])
-    func `no warning has a secret`(line: String) throws {
-        #expect(try warnings(line).map { $0.contains("HUSH") } == [false])
+    func `no message has a secret`(line: String) throws {
+        #expect(try mistakes(line).map { $0.contains("HUSH") } == [false])
     }
 
     @Test(arguments: ["get /a", "rm -rf /a --endpoints a --token b", "lock /a -e a -- grep -e b"])
@@ -82,7 +91,7 @@ import Testing
         #expect(!RepeatedOptions(in: line.split(separator: " ").map(String.init)).arePossible)
     }
 
-    @Test func `every option of every command warns in all its spellings`() throws {
+    @Test func `every option of every command is refused in all its spellings`() throws {
         var hidden: Set<String> = []
         var repeating: Set<String> = []
         for command in descendants(of: Aviary.self) {
@@ -93,15 +102,15 @@ import Testing
                 for spelling in option.names {
                     let name = option.names[0]
                     let repeated = RepeatedOptions(in: [spelling, "one", "\(name)=two"])
-                    let warnings = repeated.warnings(for: table)
+                    let mistakes = repeated.mistakes(for: table)
                     #expect(repeated.arePossible, "\(command) \(spelling)")
-                    #expect(warnings.count == (option.isRepeating ? 0 : 1), "\(command) \(name)")
-                    guard let warning = warnings.first else {
+                    #expect(mistakes.count == (option.isRepeating ? 0 : 1), "\(command) \(name)")
+                    guard let mistake = mistakes.first else {
                         repeating.insert(name)
                         continue
                     }
-                    #expect(warning.hasPrefix("only the last \(name) counts."))
-                    if !warning.contains("'one'") { hidden.insert(name) }
+                    #expect(mistake.hasPrefix("\(name) takes one value"))
+                    if !mistake.contains("'one'") { hidden.insert(name) }
                 }
             }
         }
