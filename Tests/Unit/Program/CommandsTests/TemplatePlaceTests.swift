@@ -19,7 +19,7 @@ struct TemplatePlaceTests {
             (#"a="{{x}}""#, #""say \"a\"""#, nil), (#"run: "sh -c 'a {{x}}'""#, #""'""#, nil),
             (#"a="\"" b="{{x}}""#, #""\"""#, nil), ("server {{x}};", #""a;\nserver b""#, nil),
             ("{{x}}{{x}}", #""a\rb""#, nil), ("server {{x}};", #""a\r\n""#, "server a;"),
-            (" {{x}}\n", #""a\nb\n""#, " a\nb\n"), ("{{#x}}{{.}}{{/x}}", #""a\nb""#, "a\nb"),
+            (" {{x}}\n", #""a\nb\n""#, " a\n b\n"), ("{{#x}}{{.}}{{/x}}", #""a\nb""#, "a\nb"),
             (#"a="{{x}}""#, #""it's""#, #"a="it's""#), ("dir={{x}}", #""C:\\a""#, #"dir=C:\a"#),
             (#""a" {{x}} "b""#, #""\\""#, #""a" \ "b""#),
             ("don't {{x}}, won't", #""'""#, "don't ', won't"),
@@ -30,17 +30,25 @@ struct TemplatePlaceTests {
         #expect(try render(template, value) == expected)
     }
 
-    @Test(arguments: ["index.html", "pom.XML"])
-    func `markup is escaped`(output: String) throws {
-        let value = #""<b a=\"'\">""#
-        let escaped = "&lt;b a=&quot;&#39;&quot;&gt;"
-        #expect(
-            try render(#"<p t="{{x}}">{{x}}"#, value, as: output)
-                == "<p t=\"\(escaped)\">\(escaped)")
-        #expect(try render("{{{x}}}", #""<b>""#, as: output) == "<b>")
-        #expect(try render("x={{json(x)}}", #""</s>""#, as: output) == #"x="\u003c/s\u003e""#)
-        #expect(try render(#"t="{{json(x)}}""#, #""a""#, as: output) == #"t="&quot;a&quot;""#)
-        #expect(try render(#"t="{{x}}""#, #""\"\u0301""#, as: output) == nil)
+    @Test(
+        arguments: [
+            ("<p>{{x}}", #""<b a=\"'\">\n\\""#, "<p>&lt;b a=&quot;&#39;&quot;&gt;\n\\"),
+            (#"<a t="{{x}}">"#, #""C:\\a \"\u0301""#, "<a t=\"C:\\a &quot;\u{301}\">"),
+            ("<a t={{x}}>", #""a b=c""#, nil), ("<a t={{json(x)}}>", #""a b""#, nil),
+            (#"<a t="f({{json(x)}})">"#, #""a""#, #"<a t="f(&quot;a&quot;)">"#),
+            ("{{{x}}}", #""<b>""#, "<b>"),
+            ("<script>x={{json(x)}}", #""</s>""#, #"<script>x="\u003c/s\u003e""#),
+            (#"<script>u="{{x}}"</script>{{x}}"#, #""a&b""#, #"<script>u="a&b"</script>a&amp;b"#),
+            (#"<SCRIPT a>u="{{x}}""#, #""\"""#, nil), ("<script>{{x}}", #""</script>""#, nil),
+            ("<![CDATA[{{x}}]]>{{x}}", #""&""#, "<![CDATA[&]]>&amp;"),
+            ("<![CDATA[{{x}}]]>", #""]]>""#, nil),
+        ] as [(String, String, String?)])
+    func `markup is escaped`(template: String, value: String, expected: String?) throws {
+        for output in ["index.html", "pom.XML"] {
+            #expect(try render(template, value, as: output) == expected)
+        }
+        let stated = "{{%CONTENT_TYPE:HTML}}\n" + template
+        #expect(try render(stated, value) == expected)
     }
 
     @Test(

@@ -30,8 +30,7 @@ struct Template: Sendable {
             let found = try TemplateTags(text, isMarkup: isMarkup)
             tags = found.all
             findings = found.findings
-            parsed = try MustacheTemplate(
-                string: "{{%CONTENT_TYPE:\(isMarkup ? "HTML" : "TEXT")}}\n" + found.numberedText)
+            parsed = try MustacheTemplate(string: "{{%CONTENT_TYPE:TEXT}}\n" + found.numberedText)
         } catch let error as MustacheTemplate.ParserError {
             let words = "\(error.error)".map { $0.isUppercase ? " " + $0.lowercased() : "\($0)" }
                 .joined()

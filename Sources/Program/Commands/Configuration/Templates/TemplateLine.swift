@@ -1,8 +1,8 @@
 /// Collects one line of a template, to tell what stands around each of its values.
 struct TemplateLine {
     struct Surroundings: Sendable {
-        /// Whether the line has only this value and blanks. The tags of sections do not count.
-        var isAlone: Bool = false
+        /// The blanks before the value; nil if its line has more than that. The tags of sections do not count.
+        var indentation: String?
         var quotes: [Character] = []
     }
 
@@ -15,8 +15,6 @@ struct TemplateLine {
     /// For the tags of all lines that have ended, by their numbers.
     private(set) var surroundings: [Int: Surroundings] = [:]
 
-    var endsWithQuote: Bool { parts.last == .character("\"") || parts.last == .character("'") }
-
     mutating func add(text: Substring) {
         for character in text {
             if character == "\n" { end() } else { parts.append(.character(character)) }
@@ -27,7 +25,10 @@ struct TemplateLine {
 
     mutating func end() {
         let isAlone = parts.count { $0 != .character(" ") && $0 != .character("\t") } == 1
-        for case .value(let tag) in parts { surroundings[tag] = Surroundings(isAlone: isAlone) }
+        let blanks = parts.prefix { !Self.isValue($0) }.map { $0 == .character("\t") ? "\t" : " " }
+        for case .value(let tag) in parts {
+            surroundings[tag] = Surroundings(indentation: isAlone ? blanks.joined() : nil)
+        }
         markQuotes(in: parts.indices, "\"'")
         parts = []
     }

@@ -14,10 +14,12 @@ struct TemplateScope: MustacheParent {
         case lineBreak =
             "has a line break, which would add a line. Put the tag on a line of its own, or use json() or three braces"
         case leavesQuotes =
-            "has a quote or a backslash, which has a meaning between these quotes. Write json() without the quotes, or use three braces"
+            "has a quote or a backslash, which can have a meaning between these quotes. In JSON, YAML or JavaScript, write json() without the quotes. Three braces insert it as it is"
+        case leavesMarkup =
+            "would end its attribute, script or CDATA. Put an attribute in quotes, and use json() in a script"
 
         /// Whether the text is wrong even if gaps are allowed.
-        var isError: Bool { [.notText, .lineBreak, .leavesQuotes].contains(self) }
+        var isError: Bool { [.notText, .lineBreak, .leavesQuotes, .leavesMarkup].contains(self) }
     }
 
     /// `json`, and what the library has for texts, lists, numbers and the position in a loop.
@@ -66,27 +68,30 @@ struct TemplateScope: MustacheParent {
     /// Keeps a value in the place of its tag.
     private func fitting(_ value: String, into number: Int) -> String {
         let tag = tags[number]
-        guard !tag.givesJSON else {
-            guard tag.isInMarkup else { return value }
-            // These bytes occur only inside the strings of JSON.
-            return value.unicodeScalars.map { Self.markupInJSON[$0] ?? String($0) }.joined()
+        let quotes = tag.surroundings.quotes.compactMap(\.asciiValue)
+        var text = value.last == "\n" || value.last == "\r\n" ? String(value.dropLast()) : value
+        if let markup = tag.markup {
+            let fitted = markup.fitting(text, isJSON: tag.givesJSON, isQuoted: !quotes.isEmpty)
+            if fitted == nil { report(number, .leavesMarkup) }
+            text = fitted ?? text
+            // A script has the usual rules for lines and quotes.
+            guard case .script = markup else { return text }
         }
-        let text = value.last == "\n" || value.last == "\r\n" ? String(value.dropLast()) : value
-        let (bytes, quotes) = (text.utf8, tag.surroundings.quotes.compactMap(\.asciiValue))
-        if !tag.surroundings.isAlone, bytes.contains(where: "\r\n".utf8.contains) {
-            report(number, .lineBreak)
-        }
-        // The library escapes whole characters, so it misses a quote that carries an accent.
-        let bare = tag.isInMarkup ? text.filter { $0.utf8.count > 1 }.utf8 : bytes
-        if !quotes.isEmpty, bytes.contains(0x5C) || bare.contains(where: quotes.contains) {
+        if tag.givesJSON { return text }
+        if !quotes.isEmpty, text.utf8.contains(where: { $0 == 0x5C || quotes.contains($0) }) {
             report(number, .leavesQuotes)
         }
-        return text
+        guard text.utf8.contains(where: "\r\n".utf8.contains) else { return text }
+        guard let indentation = tag.surroundings.indentation else {
+            report(number, .lineBreak)
+            return text
+        }
+        // In YAML, a line with less indentation would end the value.
+        return text.map {
+            $0.utf8.allSatisfy("\r\n".utf8.contains) ? "\($0)\(indentation)" : "\($0)"
+        }
+        .joined()
     }
-
-    private static let markupInJSON: [Unicode.Scalar: String] = [
-        "<": #"\u003c"#, ">": #"\u003e"#, "&": #"\u0026"#, "'": #"\u0027"#,
-    ]
 
     private func section(_ result: Any, _ number: Int) -> Any {
         if type(of: result) == Bool.self { return result }

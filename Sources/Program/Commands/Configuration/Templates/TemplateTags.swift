@@ -15,8 +15,8 @@ struct TemplateTags: Sendable {
         let line: Int
         /// For `{{{x}}}` and `{{&x}}`, whose value is neither checked nor escaped.
         var isVerbatim: Bool = false
-        /// Whether the output is HTML or XML.
-        var isInMarkup: Bool = false
+        /// Nil unless the output is HTML or XML.
+        var markup: MarkupPlace?
         var surroundings: TemplateLine.Surroundings = TemplateLine.Surroundings()
 
         var givesJSON: Bool { functions.last == "json" }
@@ -58,13 +58,14 @@ struct TemplateTags: Sendable {
     /// The tag that is being read.
     private var place: Place = Place(text: "", line: 1)
     private var textOfLine: TemplateLine = TemplateLine()
-    private var isMarkup: Bool
+    private var markup: MarkupPlace?
 
     init(_ text: String, isMarkup: Bool) throws(AviaryError) {
-        self.isMarkup = isMarkup
+        markup = isMarkup ? .text : nil
         var rest = text[...]
         while let opening = rest.firstRange(of: advice.start) {
             textOfLine.add(text: rest[..<opening.lowerBound])
+            markup?.pass(rest[..<opening.lowerBound])
             copy(rest[..<opening.upperBound])
             rest = rest[opening.upperBound...]
             let closer: Substring = rest.first == "=" ? "=" + advice.end : advice.end
@@ -107,7 +108,9 @@ struct TemplateTags: Sendable {
             guard words == "%CONTENT_TYPE:TEXT" || words == "%CONTENT_TYPE:HTML" else {
                 throw foreign("is not Mustache; remove it")
             }
-            isMarkup = words.hasSuffix("HTML")
+            markup = words.hasSuffix("HTML") ? markup ?? .text : nil
+            // The library would escape scripts too, so `MarkupPlace` does that.
+            return copy("%CONTENT_TYPE:TEXT" + content.filter(\.isNewline))
         case ">": throw foreign(Self.noIncludes)
         case "=":
             let pair = content.dropFirst().split(whereSeparator: \.isWhitespace)
@@ -138,17 +141,15 @@ struct TemplateTags: Sendable {
         }
         let expression = String(words.first ?? "")
         let replacement = try sign == "/" ? close(expression) : add(expression, sign: sign)
-        // Only an attribute needs entities in JSON. A script would not decode them.
-        let isScript = sign.isEmpty && all.last?.givesJSON == true && !textOfLine.endsWithQuote
         if ["", "{", "&"].contains(sign) { textOfLine.add(valueOf: all.count - 1) }
         // The blank keeps the number apart from any delimiter.
-        copy("\(isScript ? "&" : sign)\(replacement) \(content.filter(\.isNewline))")
+        copy("\(sign)\(replacement) \(content.filter(\.isNewline))")
     }
 
     /// - Returns: What the library gets in place of the expression.
     private mutating func add(_ expression: String, sign: String) throws(AviaryError) -> String {
         var tag = try tag(expression, isSection: ["#", "^", "<", "$"].contains(sign))
-        (tag.isVerbatim, tag.isInMarkup) = (sign == "{" || sign == "&", isMarkup)
+        (tag.isVerbatim, tag.markup) = (sign == "{" || sign == "&", markup)
         // Only the library knows the position in a loop, as in `last()`.
         let replacement = tag.name.isEmpty && !tag.functions.isEmpty ? expression : "\(all.count)"
         if sign == "<" {
