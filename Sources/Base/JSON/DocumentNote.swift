@@ -145,9 +145,15 @@ package struct DocumentNote: Equatable, Sendable {
     package static func hasMark(_ value: UnsafeRawBufferPointer) -> Bool {
         guard mayBeNote(value) else { return false }
         let entry = #"".":"object""#.utf8
-        return value.indices.dropFirst(mark.count).contains { start in
-            "{,".utf8.contains(value[start - 1]) && value[start...].starts(with: entry)
+        for start in mark.count..<max(mark.count, value.count - entry.count)
+        where start == mark.count || value[(start - 2)...].starts(with: #"",""#.utf8) {
+            if value[start...].starts(with: entry) { return true }
+            // The names are sorted, and few come before this one.
+            if value[start + 1] > UInt8(ascii: "."), !#":\"#.utf8.contains(value[start + 1]) {
+                break
+            }
         }
+        return false
     }
 
     package var isEmpty: Bool { items.allSatisfy { $0.entry == Entry() } }

@@ -12,7 +12,7 @@ extension Problem {
                 ("This key is a \(type), and the new value is not a \(type).", "change its type")
             case .oddNumber:
                 (
-                    "This key is a number, and most programs would round the new one or drop its last zero. Write it in its shortest form.",
+                    "This key is a number, and most programs would round the new one or drop its last zero. Write it in its shortest form, or as JSON in a patch of the document.",
                     "make it a string"
                 )
             case .valueOfFolder:

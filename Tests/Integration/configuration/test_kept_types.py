@@ -23,6 +23,7 @@ def top(running, request):
     [
         ("beta", "False", "true or false"),
         ("version", "1.10", "shortest form"),
+        ("version", "2.50\n", "shortest form"),
         ("db", "x", "folder of a document"),
         ("pin/y", "2", "key below it"),
     ],
@@ -82,6 +83,8 @@ def test_jobs_and_ephemerals_keep_their_bytes(running, top):
     http = running.http
     job = http.post(f"{znode(f'{top}/db')}?name=job-&sequential=true", "1\n").expect(201)
     assert http.get(znode(job.json["path"], raw=True)).text == "1\n"
+    http.put(znode(job.json["path"]), "17").expect(200)
+    http.put(znode(job.json["path"]), "done").expect(200)
     session = http.post("/v1/sessions").expect(201).json["token"]
     for text in ("true\n", "gone"):
         http.put(f"{znode(f'{top}/db/me')}?mode=ephemeral", text, Aviary_Session=session)
@@ -179,3 +182,27 @@ def test_a_second_write_of_a_folder_keeps_its_note(running, top, second, status)
     operations = [{"op": "set", "path": top, "text": text} for text in ("", second)]
     running.http.post("/v1/transactions", {"operations": operations}).expect(status)
     assert running.http.get(document(top)).json["pin"] == "1234"
+
+
+def test_many_writes_of_a_large_note_are_refused(running, top):
+    running.http.patch(document(top), {"db": {f"k{n}": "1" for n in range(3_000)}}).expect(200)
+    operations = [{"op": "set", "path": f"{top}/db", "text": ""}] * 1_000
+    running.http.post("/v1/transactions", {"operations": operations}).expect(413)
+
+
+def test_a_folder_stays_one_when_its_note_ends_with_its_last_key(running, top):
+    running.http.patch(document(top), {"f": {"pin": "1234"}}).expect(200)
+    pin = f"{top}/f/pin"
+    operations = [{"op": "put", "path": pin, "text": "1"}, {"op": "delete", "path": pin}]
+    running.http.post("/v1/transactions?retype", {"operations": operations}).expect(200)
+    assert running.http.get(document(top)).json["f"] == {}
+
+
+def test_a_counter_gives_way_to_a_full_quota(running, top):
+    http, other = running.http, f"{top}-limited"
+    http.put(znode(other)).expect(201)
+    http.put(f"/v1/quotas{other}", {"maxZnodes": 3}).expect(200, 201)
+    http.put(f"/v1/tree{other}", '{"path":"/"}\n{"path":"/a"}\n{"path":"/q","counter":5}').expect(200)
+    http.delete(znode(f"{other}/q")).expect(204)
+    http.delete(znode(f"{top}/db/port")).expect(204)
+    http.post("/v1/copies", {"from": f"{top}/db", "to": f"{other}/db"}).expect(200)

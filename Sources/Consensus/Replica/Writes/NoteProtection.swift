@@ -11,8 +11,12 @@ struct NoteProtection {
     private var replaced: Set<ZnodeID> = []
     /// Those that they have written, so that their versions have changed.
     private var written: Set<ZnodeID> = []
+    /// How many more bytes of notes the request can hold. Small requests must not cause much work.
+    private var room: Int
 
-    init(for caller: Caller) { self.caller = caller }
+    init(for caller: Caller, extraBytes: Int) {
+        (self.caller, room) = (caller, juteMaximumLength + extraBytes)
+    }
 
     /// Refuses a value over a note, and lets an empty value keep the note.
     mutating func check(
@@ -28,6 +32,11 @@ struct NoteProtection {
         if data.isEmpty {
             if note.isEmpty { return }
             data = present
+            room -= present.count
+            guard room >= 0 else {
+                throw WriteOutcome.Refusal(
+                    .tooLarge(bytes: juteMaximumLength - room, operations: written.count))
+            }
         } else {
             replaced.insert(znode)
             if DocumentNote(data) != nil { return }

@@ -191,7 +191,7 @@ package struct RequestCompiler: Sendable {
         }
         var data = data
         if let existing {
-            var protection = NoteProtection(for: caller)
+            var protection = NoteProtection(for: caller, extraBytes: extraBytes)
             try protection.check(&data, version: &condition.version, for: existing, in: tree)
         }
         return try guarded(path, condition: condition) { version in
@@ -429,7 +429,7 @@ package struct RequestCompiler: Sendable {
         var resolver =
             steps.contains { StepResolver.isNeeded(for: $0) || $0.copiesACL && !leaderCopiesACLs }
             ? StepResolver(tree, for: caller, leaderCopiesACLs: leaderCopiesACLs) : nil
-        var protection = isPlanned ? nil : NoteProtection(for: caller)
+        var protection = isPlanned ? nil : NoteProtection(for: caller, extraBytes: extraBytes)
         for (index, var step) in steps.enumerated() {
             do throws(Refusal) {
                 if let ancestors = try resolver?.resolve(&step) { all += ancestors }

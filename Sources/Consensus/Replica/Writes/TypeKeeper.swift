@@ -79,7 +79,10 @@ struct TypeKeeper {
     /// The writes of the notes. Each fails if this node has not had the folder's newest value.
     var noteWrites: [Operation] {
         changedNotes.sorted().compactMap { path in
-            guard let folder = znodes[path] ?? nil, let note = notes[path] else { return nil }
+            guard let folder = znodes[path] ?? nil, let note = notes[path],
+                // A folder that is written after it has lost its last key would read as `""`.
+                !note.isEmpty || hasKeys(folder)
+            else { return nil }
             let version = folder.isWritten ? nil : folder.stored.map { tree.stat(of: $0).version }
             return .setData(path: path, data: note.data, version: version ?? -1)
         }
@@ -144,7 +147,8 @@ struct TypeKeeper {
     {
         // The leader refuses a client that may not write, and tells it nothing about the type.
         guard let parent = path.parent, znode(at: parent)?.holdsKeysOfDocument == true,
-            !key.isEphemeral, allows(.write, key)
+            !key.isEphemeral, path.sequenceNumber == nil || isNamedByDocument(path),
+            allows(.write, key)
         else { return text }
         if hasKeys(key) {
             let hasOwnValue = DocumentNote(key.value) == nil
@@ -163,7 +167,7 @@ struct TypeKeeper {
         let entry = note(of: parent)?[Array(path.name)] ?? DocumentNote.Entry()
         let old = Document(leaf: key.value, entry, isEmptied: key.isEmptied)
         guard let new = Document(typing: text, over: caller.mayRetype ? nil : old) else {
-            let isOdd = old.typeName == "number" && Document(asLiteral: text).isOddNumber
+            let isOdd = old.typeName == "number" && Document(asLiteralLine: text).isOddNumber
             throw refusal(isOdd ? .oddNumber : .misfit(type: old.typeName), of: path)
         }
         guard
@@ -176,6 +180,11 @@ struct TypeKeeper {
             return text
         }
         return new.value ?? []
+    }
+
+    /// Jobs are stored as they are sent, so none has an entry. A key that only looks like one may.
+    private mutating func isNamedByDocument(_ key: ZnodePath) -> Bool {
+        note(of: key.parent ?? .root).map { $0[Array(key.name)] != DocumentNote.Entry() } == true
     }
 
     /// Gives a key an entry with which it reads as `value`.

@@ -204,6 +204,14 @@ extension DataTree {
         find(path).map(hasKeys) == false ? value(at: path) : nil
     }
 
+    /// Whether a quota at a path lets it have so many more znodes.
+    func hasRoom(forZnodes count: Int, at path: ZnodePath) -> Bool {
+        guard let quota = subtreeWithQuota(around: path).flatMap(quota),
+            let limit = quota.limits.znodes
+        else { return true }
+        return Int64(quota.usage.count) + Int64(count) <= limit
+    }
+
     /// Whether a path is below the top of a document. Its znode need not exist.
     func isInDocument(_ path: ZnodePath) -> Bool {
         path.parent.flatMap(nearestZnode).map(holdsKeysOfDocument) == true

@@ -141,6 +141,13 @@ package struct SubtreeCopy: Sendable {
                 counters.keep(counter, of: path)
             }
         }
+        // Raising a counter needs room for one more znode, and must not make the copy fail.
+        let freed =
+            isMove
+            && tree.subtreeWithQuota(around: source) == tree.subtreeWithQuota(around: destination)
+        let added =
+            edit.operations.count { $0.code != .delete } - (freed ? edit.deletions.count : 0)
+        guard tree.hasRoom(forZnodes: added + 1, at: destination) else { return }
         edit.counterPairs = try counters.pairs(for: edit.operations, in: tree) { _ in false }
     }
 

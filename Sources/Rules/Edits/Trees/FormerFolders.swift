@@ -17,6 +17,8 @@ struct FormerFolders {
     private let basis: PlanningContext
     private var present: KeyNotes
     private var wanted: KeyNotes
+    /// Counted only if there are quotas.
+    private var newZnodes: Int = 0
 
     init(_ change: TreeChange, _ basis: PlanningContext) {
         let (tree, target) = (basis.tree, change.target)
@@ -24,6 +26,11 @@ struct FormerFolders {
         (present, wanted) = (KeyNotes(tree), KeyNotes(target))
         var ofTarget = change.rules
         ofTarget.prunes = false
+        if tree.hasQuotas, change.moment == nil {
+            ofTarget.walk(tree, target, at: change.path).run { pair, _ in
+                if pair.first == nil { newZnodes += 1 }
+            }
+        }
         ofTarget.walk(tree, target, at: change.path).run { (pair, above: Bool?) -> Bool in
             let isInDocument = above ?? tree.isInDocument(change.path)
             guard let znode = pair.second, !target.isEphemeral(znode) else { return isInDocument }
@@ -48,6 +55,8 @@ struct FormerFolders {
             case let path = change.target.path(of: znode), !SystemPath.isHidden(path, from: .root),
             change.rules.replaces || current.map(basis.tree.stat)?.isOfEmptyText != true
         else { return }
+        // Raising a counter needs room for one more znode, and must not make the import fail.
+        guard basis.tree.hasRoom(forZnodes: newZnodes + 1, at: path) else { return }
         let stated = change.target.acl(of: znode)
         let acl = current == nil && !stated.isEmpty ? stated : basis.tree.aclForChild(of: path)
         let client = basis.credentials
