@@ -29,6 +29,7 @@ SHOWN_BY = {
     "DocumentFormat.swift": ("get", "watch"),
     "EnvFile.swift": ("diff", "apply"),
     "EnvironmentVariables.swift": ("get", "watch", "exec", "diff", "apply"),
+    "EnvironmentVariables+Harmless.swift": ("get", "watch", "exec"),
     "HealthCheck.swift": ("exec", "register"),
     "InvitedJoin.swift": ("join",),
     "JSONFile.swift": ("diff", "apply"),
