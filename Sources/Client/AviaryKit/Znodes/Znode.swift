@@ -62,16 +62,25 @@ public struct ZnodeEvent: Decodable, Sendable {
     public let type: Kind
     public let path: String
     /// Nil if the value is not UTF-8. A document's note is no value, so its text is empty.
-    public var text: String? { note == true ? "" : storedText }
-    private let storedText: String?
+    public let text: String?
     private let base64: Data?
     public let stat: Znode.Stat?
     private let forgotten: Bool?
-    private let note: Bool?
 
-    private enum CodingKeys: String, CodingKey {
-        case zxid, type, path, base64, stat, forgotten, note
-        case storedText = "text"
+    private enum CodingKeys: CodingKey {
+        case zxid, type, path, text, base64, stat, forgotten, note
+    }
+
+    public init(from decoder: any Decoder) throws {
+        let members = try decoder.container(keyedBy: CodingKeys.self)
+        zxid = try members.decode(String.self, forKey: .zxid)
+        type = try members.decode(Kind.self, forKey: .type)
+        path = try members.decode(String.self, forKey: .path)
+        let isNote = try members.decodeIfPresent(Bool.self, forKey: .note) == true
+        text = isNote ? "" : try members.decodeIfPresent(String.self, forKey: .text)
+        base64 = try members.decodeIfPresent(Data.self, forKey: .base64)
+        stat = try members.decodeIfPresent(Znode.Stat.self, forKey: .stat)
+        forgotten = try members.decodeIfPresent(Bool.self, forKey: .forgotten)
     }
 
     /// Whether an administrator has withdrawn the value.
