@@ -101,7 +101,7 @@ def test_an_upload_ignores_other_keys(node, top, enter):
 def test_deleting_asks_again_only_after_a_real_change(node, top, enter):
     page = enter(f"tree{top}/db/pool")
     press(page, "Delete")
-    put(node, f"{top}/db/pool/child", "x")
+    node.http.put(znode(f"{top}/db/pool/child", retype=True), "x", **BOB).expect(201)
     press(page, "Delete")
     page.get_by_label("To confirm").fill("pool")
     assert document(node, top)["db"]["pool"]["child"] == "x"

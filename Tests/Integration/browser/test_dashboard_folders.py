@@ -164,7 +164,7 @@ def test_a_key_keeps_its_type_and_its_name(node, top, enter):
     expect(page.locator(".matches")).to_contain_text(f'{top}/"a/b"')
 
 
-def test_a_second_save_changes_the_type(node, top, enter):
+def test_retyping_needs_a_second_save(node, top, enter):
     page = enter(f"tree{top}/db")
     page.get_by_title(f"Edit {top}/db/pool").click()
     page.get_by_label(f"Value of {top}/db/pool").fill("1.10")

@@ -56,7 +56,7 @@ def test_edits_of_different_keys_merge_and_have_a_message(node, visit):
     sign_in(page)
     press(page, "Edit as document")
     type_value(page, '{"a":1.10,"b":1,"c":null}')
-    put(node, "/app/b", "2.50")
+    node.http.patch(target, b'{"b":2.50}').expect(200)
     page.get_by_label("Message").fill("<b>für 100%")
     finish(page, "Review", "Save")
     assert node.http.get(target).body == b'{"a":1.10,"b":2.50,"c":null}\n'

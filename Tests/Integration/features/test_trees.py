@@ -136,6 +136,7 @@ class TestSnapshots:
         http.delete(znode("/zookeeper/quota/app", recursive=True)).expect(204)
         assert export(http) != state
         seen = http.get("/v1/events?path=/new").expect(200).json["next"]
+        counters = {path: line.pop("counter", 0) for path, line in state.items()}
 
         # A dry run compares with the node's own state, which may be behind.
         ensemble.wait_equal()
@@ -147,7 +148,11 @@ class TestSnapshots:
             assert done[counted] == dry.json["counts"][name]
         for member in ensemble:
             member.http.get(znode("/"), Aviary_Min_Zxid=done["zxid"]).expect(200)
-            assert export(member.http) == state
+            restored = export(member.http)
+            # A counter never goes back.
+            for path, line in restored.items():
+                assert line.pop("counter", 0) >= counters[path]
+            assert restored == state
             assert member.digest_mismatches() == 0
         # It is a change like any other.
         events = http.get(f"/v1/events?path=/new&since={seen}&types=deleted").expect(200).json

@@ -44,7 +44,8 @@ class Authority:
         self.folder = Path(folder)
         self.ca = self.folder / "ca.pem"
         self.tokens = self.folder / "tokens"
-        self.run("--nodes", "node1,node2,node3", *arguments)
+        nodes = () if "--nodes" in arguments else ("--nodes", "node1,node2,node3")
+        self.run(*nodes, *arguments)
 
     def run(self, *arguments):
         """Runs `aviary certificates` for this folder, and returns its output."""
