@@ -1,4 +1,4 @@
-// Adds, replaces and revokes tokens, and turns replicated access on.
+// Adds, changes, replaces and revokes tokens, and turns replicated access on.
 
 import { request, signOut, state, switchToken } from './api.js'
 import { ask, button, field, h } from './dom.js'
@@ -93,6 +93,24 @@ export function askToReplace({ name, kind, expires, rights: present }, done) {
       const { json } = await request('access', { method: 'POST', body })
       showToken(json)
       if (isOwn) switchToken(json.token)
+      done()
+    },
+  })
+}
+
+/** @param {import('./access.js').Credential} entry @param {() => void} done */
+export function askToSetRights({ name, rights: present }, done) {
+  const rights = rightsFields(present)
+  ask({
+    title: `Rights of ${name}`,
+    content: [
+      h('p', 'Its tokens and certificates stay valid.'), rights.content,
+      name === state.user.name && h('p.notice.warning', 'You are signed in with this name. Without the role admin, you cannot change this again.'),
+    ],
+    action: 'Save',
+    async submit() {
+      const { json } = await request('access/' + encodeURIComponent(name), { method: 'PUT', body: { rights: rights.read() } })
+      if (json.unconfirmed.length) ask({ title: `${name} has new rights`, content: unconfirmedWarning(json.unconfirmed) })
       done()
     },
   })

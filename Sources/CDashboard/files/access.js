@@ -1,6 +1,6 @@
 // The page of the tokens and certificates that have access.
 
-import { askToAdd, askToReplace, askToRevoke, askToTakeOver } from './access-dialogs.js'
+import { askToAdd, askToReplace, askToRevoke, askToSetRights, askToTakeOver } from './access-dialogs.js'
 import { hasRole, repeat, request, state } from './api.js'
 import { curlButton } from './curl.js'
 import { button, empty, failure, h, render, row, table } from './dom.js'
@@ -34,6 +34,7 @@ function accessView({ replicated, entries, public: published = [] }, reload) {
   // The actions concern all credentials of a name, so only its last row has them.
   const lastOfName = new Map(entries.map(entry => [entry.name, entry]))
   const actions = (/** @type {Credential} */ entry) => lastOfName.get(entry.name) === entry && h('div.actions',
+    button('Rights', () => askToSetRights(entry, reload), { 'aria-label': `Rights of ${entry.name}` }),
     button('Replace', () => askToReplace(entry, reload), { 'aria-label': `Replace ${entry.name}` }),
     button('Revoke', () => askToRevoke(entry.name, reload), { 'aria-label': `Revoke ${entry.name}`, class: 'risky' }))
   return [

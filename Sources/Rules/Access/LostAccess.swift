@@ -29,6 +29,13 @@ package struct LostAccess: Sendable {
         for name in Set(revoked.map(\.principal.name)).sorted() {
             _ = list.endInvitations(of: name, now: now)
         }
+        for own in present.clients.credentials {
+            guard let newest = last.clients.version(of: own)?.principal, newest != own.principal,
+                had({ $0.clients.version(of: own)?.principal == own.principal })
+            else { continue }
+            if newest.role < .admin { _ = list.endInvitations(of: newest.name, now: now) }
+            list.clients.narrow(own, to: newest)
+        }
         list.clients.restrict(to: last.clients, removing: revoked)
         list.publicSubtrees.withdraw { path, start in
             last.publicSubtrees.publicationZxid(of: path) == nil && had(path, publicAfter: start)

@@ -18,7 +18,8 @@ extension Resource.Operation {
         // Operation.
         case live, ready, readMetrics, readNode, whoAmI, readCluster, readTimeline, listMembers
         case addMember, changeMember, removeMember, handOver, replaceSecret, getCA, getStanding
-        case invite, cancelInvitation, join, listAccess, enableAccess, addAccess, revokeAccess
+        case invite, cancelInvitation, join, listAccess, enableAccess, addAccess, setRights,
+            revokeAccess
         case trustIssuer, distrustIssuer, addRule, getSignIn, publishSubtree, withdrawSubtree
         case listClients, listWatchers, listSnapshots, takeSnapshot, downloadSnapshot, getRecovery
         case getRecoveryReport, exportHeldTree, raiseRecoveryFlag, readOpenAPI, explainProblem

@@ -84,6 +84,7 @@ extension Resource {
 
         /// The lowest role that may use the operation.
         package var role: Role {
+            if traits.contains(.forReaders) { return .read }
             if traits.contains(.administrative) {
                 return traits.contains(.forOwners) ? .owner : .admin
             }

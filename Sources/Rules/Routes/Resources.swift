@@ -146,7 +146,7 @@ extension Resource {
                     "path", "scope", "since", "author", "except", "limit", "cursor", "consistency",
                     "maxStale",
                 ],
-                traits: [.administrative, .forOwners, .unconditional])),
+                traits: [.administrative, .forReaders, .unconditional])),
         Resource(
             "/v1/undo", metric: "undo",
             .post(
@@ -256,6 +256,7 @@ extension Resource {
                 traits: [.json, .administrative, .unconditional])),
         Resource(
             "/v1/access/{name}", parameter: .text, metric: "access-name",
+            .put(.setRights, traits: [.json, .administrative, .unconditional, .repeatable]),
             .delete(.revokeAccess, traits: [.administrative, .unconditional])),
         Resource(
             "/v1/issuers/{name}", parameter: .text, metric: "issuer",

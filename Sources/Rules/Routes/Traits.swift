@@ -56,6 +56,8 @@ extension Resource {
         case onQueue
         /// Although it is administrative, an owner may use it within its subtrees.
         case forOwners
+        /// Although it is administrative, a reader may use it within its subtrees.
+        case forReaders
         /// The node makes the transaction; see `EditRunner`.
         case planned
         /// The body is a document, which may be larger than other JSON.

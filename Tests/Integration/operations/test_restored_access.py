@@ -76,6 +76,17 @@ def test_an_earlier_moment_brings_back_nothing_that_its_log_has_revoked(founded,
     assert [b.get("/v1/znodes/kept", token).status for token in (revoked, kept)] == [401, 200]
 
 
+def test_a_backup_brings_back_no_right_that_was_taken_away(founded, tmp_path):
+    node = founded[0]
+    token = node.run("access", "add", "web", "read")
+    node.run("snapshot", tmp_path / "backup")
+    node.run("access", "set", "web", "read:/other")
+    node.process.terminate()
+    node.run("restore", tmp_path / "backup", "--yes")
+    node.start().get("/v1/znodes/kept", token).expect(403)
+    node.get("/v1/znodes/other", token).expect(404)
+
+
 def test_a_revocation_is_backed_up_at_once(founded):
     a, b, *_ = founded
     tokens = {name: token_for(a, name) for name in ("first", "second", "kept")}

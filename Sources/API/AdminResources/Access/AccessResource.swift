@@ -169,13 +169,7 @@ package struct AccessResource: Sendable {
         guard let name = body["name"]?.string, name.utf8.count <= 1_024 else {
             throw Problem(.badRequest, form)
         }
-        let rights = try body.value("rights", "a list of at most 100 texts") { value in
-            value.array.flatMap {
-                $0.count <= 100 && $0.allSatisfy { $0.string != nil }
-                    ? $0.compactMap(\.string) : nil
-            }
-        }
-        try refusePatterns(in: rights ?? [])
+        let rights = try parseRights(in: body)
         let (replaces, overlap) = (
             try body.flag("replace"), try body.milliseconds("overlap", atMostDays: 3_650)
         )
@@ -185,8 +179,48 @@ package struct AccessResource: Sendable {
             throw Problem(.badRequest, "For a token that never expires, leave the expiry out.")
         }
         return ClientRegistry.TokenRequest(
-            name: name, rights: rights ?? [], lifetime: lifetime,
+            name: name, rights: rights, lifetime: lifetime,
             overlap: replaces ? overlap ?? 0 : nil)
+    }
+
+    private static func parseRights(in body: JSONObject) throws(Problem) -> [String] {
+        let rights = try body.value("rights", "a list of at most 100 texts") { value in
+            value.array.flatMap {
+                $0.count <= 100 && $0.allSatisfy { $0.string != nil }
+                    ? $0.compactMap(\.string) : nil
+            }
+        }
+        try refusePatterns(in: rights ?? [])
+        return rights ?? []
+    }
+
+    /// `PUT /v1/access/{name}`.
+    package func setRights(_ call: Call) throws(Problem) -> Reply {
+        guard case .name(let name) = call.match.target else { throw Problem(.noName) }
+        let form = #"The body must be like {"rights":["read:/app"]}, with at least one right."#
+        let rights = try Self.parseRights(in: JSONObject(call.request.body, ["rights"], else: form))
+        guard !rights.isEmpty else { throw Problem(.badRequest, form) }
+        return .task { () throws(Problem) in
+            let ((old, new, ended), zxid) = try await editor.change(call) {
+                list, _ throws(Problem) in
+                let ended =
+                    rights.contains(Role.admin.rawValue)
+                    ? [] : list.endInvitations(of: name, now: context.node.wallClock)
+                let (old, new) = try list.clients.setRights(rights, of: name, beside: file)
+                return (old.rights, new.rights, ended)
+            }
+            auditor.audit(
+                change: "access at \(zxid): the rights of \(name) are \(new.joined(separator: " "))"
+            )
+            let unconfirmed = await members.awaitUnconfirmedMembers(zxid, call)
+            return call.json(zxid: zxid) { json in
+                json.member("name", name)
+                json.member("previousRights", old)
+                json.member("rights", new)
+                json.member("invitations", ended)
+                json.member("unconfirmed", unconfirmed)
+            }
+        }
     }
 
     /// `DELETE /v1/access/{name}`.

@@ -4,7 +4,7 @@ package import JSON
 /// The clients in the access list, and the rules for changing them.
 package struct ClientRegistry: Equatable, Sendable {
     package struct Credential: Equatable, Sendable {
-        package let principal: Principal
+        package fileprivate(set) var principal: Principal
         package let created: Int64
         package var expires: Int64?
         /// The administrator's name. A stored list may lack it.
@@ -136,6 +136,45 @@ package struct ClientRegistry: Equatable, Sendable {
             throw Problem(
                 .nameExists, "The name \(name) exists. Choose another name, or replace its token.")
         }
+    }
+
+    /// Replaces the rights of all credentials of a name, which keep their proofs and their ends.
+    ///
+    /// - Returns: The newest credential's client, before and after.
+    package mutating func setRights(
+        _ rights: [String], of name: String, beside file: TokensFileEntries
+    )
+        throws(Problem) -> (old: Principal, new: Principal)
+    {
+        try requireNoLine(for: name, in: file)
+        let own = credentials.indices.filter { credentials[$0].principal.name == name }
+        guard let last = own.last, case let old = credentials[last].principal else {
+            throw Problem(
+                .noName,
+                "No token or certificate has the name \(name). A rule gets other rights when you add it again and replace it."
+            )
+        }
+        for index in own {
+            do {
+                credentials[index].principal = try TokensFileEntries.parsePrincipal(
+                    name: name, proof: credentials[index].principal.proof.text, rights: rights)
+            } catch {
+                throw Problem(.badRequest, "The rights cannot be used: \(error.description).")
+            }
+        }
+        return (old, credentials[last].principal)
+    }
+
+    /// Leaves a credential only the rights that another version of it has too.
+    mutating func narrow(_ credential: Credential, to other: Principal) {
+        guard let index = credentials.firstIndex(of: credential) else { return }
+        let own = credential.principal
+        let grants =
+            own.grants.filter(other.covers)
+            + other.grants.filter { own.covers($0) && !own.grants.contains($0) }
+        credentials[index].principal = Principal(
+            name: own.name, role: grants.first?.role ?? .none, proof: own.proof,
+            subtree: grants.first?.subtree, further: Array(grants.dropFirst()))
     }
 
     package mutating func revoke(_ name: String, beside file: TokensFileEntries) throws(Problem) {

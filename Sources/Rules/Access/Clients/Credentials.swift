@@ -100,7 +100,10 @@ package struct Credentials: Sendable {
         let hint =
             isUnlisted
             ? "Your certificate has no line in http.tokens."
-            : localDoubt?.explanation ?? "See /v1/whoami."
+            : localDoubt?.explanation
+                ?? (principal == nil || principal?.issued != nil
+                    ? "See /v1/whoami."
+                    : "See /v1/whoami. An administrator changes rights with `aviary access set`.")
         throw Problem(
             areGiven ? .forbidden : .unauthenticated,
             "This needs the role \(needed), and your role is \(role). \(hint)")
@@ -111,6 +114,12 @@ package struct Credentials: Sendable {
         // ZooKeeper's super user raises the role of a token, but stays within its subtrees.
         return role == .admin && (granted > .none || principal?.subtree == nil) ? .admin : granted
     }
+
+    /// The role for the history, and for the names and messages of writers. These are for colleagues, so
+    /// the right of all clients to read is not enough.
+    package var roleForAuthors: Role { principal == nil ? .owner : .read }
+
+    package func maySeeAuthors(at path: ZnodePath) -> Bool { role(at: path) >= roleForAuthors }
 
     /// Refuses a path outside the subtrees in which the client has this role.
     package func require(_ needed: Role, at path: ZnodePath) throws(Problem) {

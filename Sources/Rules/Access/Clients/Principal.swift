@@ -101,6 +101,13 @@ package final class Principal: Equatable, Sendable {
         }
     }
 
+    /// Whether this client may do all that a grant allows. A secret needs a right for exactly its path.
+    func covers(_ grant: Grant) -> Bool {
+        grants.contains {
+            $0.role == .admin || $0.role >= grant.role && $0.subtree == grant.subtree
+        }
+    }
+
     /// Nil for a JWT that matches no rule. Anybody can get such names, so they get no limits of their own.
     package var knownName: String? { issued?.rules.isEmpty == true ? nil : name }
 

@@ -7,17 +7,19 @@ import Text
 struct AccessCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "access",
-        abstract: "Add, list and revoke the tokens of the ensemble (administrators).",
+        abstract: "Add, change and revoke the tokens of the ensemble (administrators).",
         discussion: """
             A change reaches all members, also those that are down now. On a member, sudo needs no options.
 
               sudo aviary access add deploy owner:/app > deploy.token
               sudo aviary access add alice admin --login
               sudo aviary access add deploy --replace --overlap 1d
+              sudo aviary access set deploy owner:/app read:/shared
               sudo aviary access revoke alice
             """,
         subcommands: [
-            List.self, Add.self, Revoke.self, TrustCommand.self, DistrustCommand.self,
+            List.self, Add.self, SetRights.self, Revoke.self, TrustCommand.self,
+            DistrustCommand.self,
             PublicCommand.self, Enable.self,
         ],
         defaultSubcommand: List.self)
@@ -174,13 +176,45 @@ struct AccessCommand: AsyncParsableCommand {
         }
 
         func run(_ client: EnsembleClient) async throws(AviaryError) {
-            let target = "/v1/access/" + Request.escaped(name.utf8).replacing("/", with: "%2f")
-            let answer = try await client.send(Request(.DELETE, target)).json()
+            let answer = try await client.send(Request(.DELETE, target(of: name))).json()
             format.json ? output(json: answer) : output(line: "Revoked \(name).")
-            for id in answer[all: "invitations"].compactMap(\.string) {
-                printNotice("the invitation \(id) has ended too")
-            }
+            reportEndedInvitations(in: answer)
             warnOfUnconfirmed(answer)
+        }
+    }
+
+    struct SetRights: AdministrativeCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Replace the rights of a name. Its tokens stay valid.")
+        @Argument(help: "The name, as `aviary access list` shows it.") var name: String
+        @Argument(help: "All its rights. Each is a role for the whole tree, or ROLE:SUBTREE.")
+        var rights: [String]
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func validate() throws {
+            if name.isEmpty { throw ValidationError("The name must not be empty.") }
+        }
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            let request = Request(.PUT, target(of: name)).with { $0.member("rights", rights) }
+            let answer = try await client.send(request).json()
+            let texts = (["previousRights", "rights"] as [StaticString]).map {
+                answer[all: $0].compactMap(\.string).joined(separator: " ")
+            }
+            format.json ? output(json: answer) : output(line: "\(name): \(texts[0]) -> \(texts[1])")
+            reportEndedInvitations(in: answer)
+            warnOfUnconfirmed(answer)
+        }
+    }
+
+    private static func target(of name: String) -> String {
+        "/v1/access/" + Request.escaped(name.utf8).replacing("/", with: "%2f")
+    }
+
+    private static func reportEndedInvitations(in answer: JSONValue) {
+        for id in answer[all: "invitations"].compactMap(\.string) {
+            printNotice("the invitation \(id) has ended too")
         }
     }
 
