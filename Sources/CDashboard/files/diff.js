@@ -11,31 +11,47 @@ import { maskedIfProtected } from './mask.js'
 const mostPairs = 4_000_000
 const mostShownEdits = 100
 
-/** Returns `[sign, line]` for each line. The lines with the sign ' ' are a longest common subsequence. */
-function compare(old, now) {
-  let [start, end] = [0, 0]
-  const shorter = Math.min(old.length, now.length)
-  while (start < shorter && old[start] === now[start]) start++
-  while (end < shorter - start && old.at(-1 - end) === now.at(-1 - end)) end++
-  const [a, b] = [old, now].map(lines => lines.slice(start, lines.length - end))
-  const changes = []
-  let [i, j] = [0, 0]
-  if (a.length * b.length <= mostPairs) {
-    // common[i][j] is the number of lines that a[i…] and b[j…] have in common.
-    const common = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1))
-    for (let x = a.length - 1; x >= 0; x--) {
-      for (let y = b.length - 1; y >= 0; y--) {
-        common[x][y] = a[x] === b[y] ? common[x + 1][y + 1] + 1 : Math.max(common[x + 1][y], common[x][y + 1])
-      }
-    }
-    while (i < a.length && j < b.length) {
-      if (a[i] === b[j]) changes.push([' ', a[i++]]), j++
-      else changes.push(common[i + 1][j] >= common[i][j + 1] ? ['-', a[i++]] : ['+', b[j++]])
+/** The numbers of the lines in a longest common subsequence of `a` and `b`, which list numbers of lines. */
+function commonLines(old, now, a, b) {
+  // common[i][j] is the number of lines that a[i…] and b[j…] have in common.
+  const common = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1))
+  for (let x = a.length - 1; x >= 0; x--) {
+    for (let y = b.length - 1; y >= 0; y--) {
+      common[x][y] = old[a[x]] === now[b[y]] ? common[x + 1][y + 1] + 1 : Math.max(common[x + 1][y], common[x][y + 1])
     }
   }
-  const mark = (sign, lines) => lines.map(line => [sign, line])
-  return mark(' ', old.slice(0, start))
-    .concat(changes, mark('-', a.slice(i)), mark('+', b.slice(j)), mark(' ', old.slice(old.length - end)))
+  const pairs = []
+  for (let [i, j] = [0, 0]; i < a.length && j < b.length;) {
+    if (old[a[i]] === now[b[j]]) pairs.push([a[i++], b[j++]])
+    else if (common[i + 1][j] >= common[i][j + 1]) i++
+    else j++
+  }
+  return pairs
+}
+
+/** Gives `[sign, line]` for each line, and whether there were too many to compare. */
+function compare(old, now) {
+  // A line that only one text has differs in any case.
+  const shared = (lines, others) => [...lines.keys()].filter(n => others.has(lines[n]))
+  const [left, right] = [shared(old, new Set(now)), shared(now, new Set(old))]
+  let [start, end] = [0, 0]
+  const shorter = Math.min(left.length, right.length)
+  while (start < shorter && old[left[start]] === now[right[start]]) start++
+  while (end < shorter - start && old[left.at(-1 - end)] === now[right.at(-1 - end)]) end++
+  const [a, b] = [left, right].map(numbers => numbers.slice(start, numbers.length - end))
+  const isCoarse = a.length * b.length > mostPairs
+  const pairs = left.slice(0, start).map((line, n) => [line, right[n]]).concat(
+    isCoarse ? [] : commonLines(old, now, a, b),
+    left.slice(left.length - end).map((line, n) => [line, right[right.length - end + n]]),
+    [[old.length, now.length]])
+  const lines = []
+  let [i, j] = [0, 0]
+  for (const [x, y] of pairs) {
+    while (i < x) lines.push(['-', old[i++]])
+    while (j < y) lines.push(['+', now[j++]])
+    if (i < old.length) lines.push([' ', old[i++]]), j++
+  }
+  return { lines, isCoarse }
 }
 
 /** `old` and `now` are znodes, or null for a znode that does not exist. */
@@ -45,11 +61,12 @@ export function difference(old, now, mostShownLines = 2000) {
   const isJSON = [old, now].every(value => !value || indentJSON(value.text)) && indentJSON(old?.text) !== indentJSON(now?.text)
   const linesOf = value =>
     value ? (isBinary ? hex(bytesOf(value)) : isJSON ? indentJSON(value.text) : value.text ?? '').split('\n') : []
-  const lines = compare(linesOf(old), linesOf(now))
+  const { lines, isCoarse } = compare(linesOf(old), linesOf(now))
   const isNearChange = lines.map((_, n) => lines.slice(Math.max(0, n - 3), n + 4).some(([sign]) => sign !== ' '))
   const shown = lines.flatMap((line, n) => isNearChange[n] ? [line] : isNearChange[n - 1] ? [[' ', '…']] : [])
   if (!shown.length) return empty('The values are the same.')
   return h('pre.value.diff', { tabindex: 0 },
+    isCoarse && h('span', 'Too many lines differ to compare them, so a block is shown as replaced.'),
     shown.slice(0, mostShownLines).map(([sign, line]) => h({ '+': 'ins', '-': 'del', ' ': 'span' }[sign], `${sign} `, revealLine(line))),
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
 }
