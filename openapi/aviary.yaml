@@ -213,6 +213,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/purpose'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
@@ -256,6 +257,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/purpose'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '201': {$ref: '#/components/responses/Created'}
@@ -298,6 +300,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/purpose'
       responses:
         '204':
           description: The znode was deleted.
@@ -480,8 +483,8 @@ paths:
         - name: dryRun
           in: query
           description: >-
-            Changes nothing. The response has the old and new values, and the document's present
-            `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
+            Changes nothing, and needs only the role `read`. The response has the old and new values, and
+            the document's present `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
             response's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: acl
@@ -508,6 +511,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/documentPurpose'
       requestBody:
         required: true
         content:
@@ -553,8 +557,8 @@ paths:
         - name: dryRun
           in: query
           description: >-
-            Changes nothing. The response has the old and new values, and the document's present
-            `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
+            Changes nothing, and needs only the role `read`. The response has the old and new values, and
+            the document's present `ETag`. If you cannot read the whole document, or a protected part stays, the `ETag` is the
             response's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
         - name: acl
@@ -585,6 +589,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/documentPurpose'
       requestBody:
         required: true
         content:
@@ -848,6 +853,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/purpose'
       requestBody:
         required: true
         content:
@@ -1195,8 +1201,10 @@ paths:
           in: query
           description: |
             `value` adds the new value to the events `created` and `changed`. `previous` adds the
-            earlier value and stat to `changed` and `deleted`.
-          schema: {enum: [value, previous, 'value,previous']}
+            earlier value and stat to `changed` and `deleted`. `author` adds the author and the message,
+            if you may read the history.
+          schema:
+            enum: [value, previous, author, 'value,previous', 'value,author', 'previous,author', 'value,previous,author']
         - name: credentials
           in: query
           description: |
@@ -1261,10 +1269,11 @@ paths:
     get:
       tags: [history]
       operationId: readHistory
-      summary: The transactions that changed a path, newest first; for owners.
+      summary: The transactions that changed a path, newest first.
       description: |
         There is one entry for each znode that a transaction changed. Changes of `/aviary` and
-        `/zookeeper` are left out if `path` is above them.
+        `/zookeeper` are left out if `path` is above them. A client with a name needs the role `read`,
+        and an anonymous one the role `owner`.
       security: [{}, {admin: []}]
       parameters:
         - name: path
@@ -1738,7 +1747,7 @@ paths:
         again, with `If-Match: *`.
 
         Without `If-Match`, the response is 409 `in-use` if the import would rewind what a dry run lists
-        as `inUse`, unless that is the imported path itself. The problem's `paths` names these znodes.
+        as `inUse`. The problem has that list too.
       security: [{}, {admin: []}]
       parameters:
         - $ref: '#/components/parameters/fence'
@@ -2628,6 +2637,65 @@ paths:
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
+    put:
+      tags: [access]
+      operationId: setRights
+      summary: Replace the rights of a name; for administrators.
+      description: |
+        Its tokens and certificates stay valid, and keep their expiry. Its open requests end, and its
+        invitations do too if it loses the role `admin`. A name that has a line in `http.tokens` gets
+        409 `name-in-file`, unless the line was taken over.
+      security: [{}, {admin: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example: {rights: ['read:/app']}
+            schema:
+              type: object
+              required: [rights]
+              additionalProperties: false
+              properties:
+                rights:
+                  description: Each is a role for the whole tree, or `role:subtree`.
+                  type: array
+                  minItems: 1
+                  maxItems: 100
+                  items: {type: string}
+      responses:
+        '200':
+          description: The name has the new rights.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, previousRights, rights, invitations, unconfirmed]
+                properties:
+                  name: {type: string}
+                  previousRights: {type: array, items: {type: string}}
+                  rights: {type: array, items: {type: string}}
+                  invitations:
+                    description: The ids of the open invitations that have ended.
+                    type: array
+                    items: {type: string}
+                  unconfirmed:
+                    description: The members that have not confirmed the change within three seconds.
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
     delete:
       tags: [access]
       operationId: revokeAccess
@@ -4220,6 +4288,21 @@ components:
         stored, in at most 256 bytes. Beside a ZooKeeper member, the write succeeds without the message,
         and the response says so in the header `Aviary-Warning`.
       schema: {type: string}
+    purpose:
+      name: Aviary-Purpose
+      in: header
+      description: >-
+        `edit` says that a person writes, even with a condition or a fence. No deployment then takes
+        the write back unseen.
+      schema: {enum: [edit]}
+    documentPurpose:
+      name: Aviary-Purpose
+      in: header
+      description: >-
+        `deploy` makes the write a deployment. It gets 409 `in-use` if it would take back a change by
+        hand or the state of a program, unless `If-Match` has the document's tag or a dry run's `plan`.
+        `edit` says that a person writes, even with a condition or a fence.
+      schema: {enum: [deploy, edit]}
     ifNoneMatch:
       name: If-None-Match
       in: header
@@ -4537,6 +4620,17 @@ components:
           description: In a dry run, the ephemerals and protected parts that stay although the document lacks them.
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        inUse:
+          description: >-
+            In the dry run of a document, up to 100 keys whose last writes it would take back. Missing if
+            there are none.
+          type: array
+          items: {$ref: '#/components/schemas/KeyInUse'}
+        adopts:
+          description: >-
+            In the dry run of a deployment, how many equal znodes it would write again, because a hand
+            has written them last. Missing if there are none.
+          type: integer
         keptProtected:
           description: The protected parts among them. Missing if there are none.
           type: array
@@ -4657,6 +4751,9 @@ components:
             beside older or Java members.
           type: [string, 'null']
         message: {type: string, description: 'The `Aviary-Message` of the write, unless `forget` has hidden it.'}
+        by:
+          description: The kind of writer. Missing if the history does not know it.
+          enum: [deployment, hand, program]
         operation:
           description: ZooKeeper's name for this kind of transaction.
           type: string
@@ -4723,25 +4820,24 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Path'}
         inUse:
-          description: >-
-            Up to 100 znodes of the difference that programs seem to be using. Missing if there are none.
+          description: Up to 100 keys whose programs' state this would rewind. Missing if there are none.
           type: array
-          items: {$ref: '#/components/schemas/SignOfUse'}
-    SignOfUse:
-      description: It has either `sequentialChildren` or `writes`.
+          items: {$ref: '#/components/schemas/KeyInUse'}
+    KeyInUse:
+      description: >-
+        A key whose last write would be taken back. The optional members are missing if the history
+        lacks them, or you may not see them.
       type: object
-      required: [path]
+      required: [path, by]
       properties:
-        path: {$ref: '#/components/schemas/Path'}
-        sequentialChildren:
-          description: How many sequential children of this folder differ, as in a queue.
-          type: integer
-        writes:
-          description: >-
-            How often the value was written since the earlier state, if that is at least 10 times. For
-            an import of JSON lines, all writes count, but only of a whole number that would go back, and
-            that has had more than one write in each hour of its life.
-          type: integer
+        path:
+          description: The key, or the folder of sequential znodes.
+          allOf: [{$ref: '#/components/schemas/Path'}]
+        by: {enum: [hand, program]}
+        zxid: {$ref: '#/components/schemas/Zxid'}
+        time: {type: integer, format: int64}
+        author: {type: string}
+        message: {type: string}
     DifferentZnode:
       type: object
       required: [path]
@@ -4808,10 +4904,6 @@ components:
           description: As in a dry run.
           type: array
           items: {$ref: '#/components/schemas/Path'}
-        inUse:
-          description: As in a dry run.
-          type: array
-          items: {$ref: '#/components/schemas/SignOfUse'}
     TreeLine:
       description: One znode of an export or import.
       type: object
@@ -5112,6 +5204,8 @@ components:
           $ref: '#/components/schemas/Stat'
         text: {type: string, description: The new value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
+        author: {type: [string, 'null'], description: 'With `include=author`, as in the history.'}
+        message: {type: string, description: 'With `include=author`, as in the history.'}
         note: {type: boolean, description: As in a znode.}
         forgotten: {type: boolean, description: Replaces a value that an administrator has withdrawn.}
         protected: {type: boolean, description: 'With `include`: present if an ACL hides the values from some clients.'}
@@ -5384,7 +5478,7 @@ components:
               time: {type: integer, format: int64}
               kind:
                 description: >-
-                  `apply` (any write of a document), `undo`, `rollback`, `import`, `copy`, `move`,
+                  `apply` (a deployment), `edit` (a change by hand), `undo`, `rollback`, `import`, `copy`, `move`,
                   `deletion` (of a folder with ten znodes or more), `members`, or `message` for another
                   write with a message.
                 type: string
@@ -5887,6 +5981,10 @@ components:
           description: 'For `forbidden`: the protected parts that you may not read. For `in-use`: the znodes in use.'
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        inUse:
+          description: 'For `in-use`: who has last written them.'
+          type: array
+          items: {$ref: '#/components/schemas/KeyInUse'}
         zxid: {$ref: '#/components/schemas/Zxid'}
         retryable: {type: boolean}
         reason:

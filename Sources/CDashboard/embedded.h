@@ -16,6 +16,8 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/guides/configuration.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','d','a','s','h','b','o','a','r','d','.','m','d','\n',
 #embed "../../docs/guides/dashboard.md" suffix(,)
+'\f','d','o','c','s','/','g','u','i','d','e','s','/','d','e','p','l','o','y','m','e','n','t','s','.','m','d','\n',
+#embed "../../docs/guides/deployments.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','d','i','s','c','o','v','e','r','y','.','m','d','\n',
 #embed "../../docs/guides/discovery.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','g','u','a','r','a','n','t','e','e','s','.','m','d','\n',

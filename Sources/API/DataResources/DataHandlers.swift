@@ -43,7 +43,8 @@ package struct DataHandlers: Sendable {
         documentReads = DocumentReads(
             node: node, freshness: freshness, past: past,
             cache: renderings)
-        documentWrites = DocumentWrites(editor: EditRunner(runner: runner), cache: renderings)
+        documentWrites = DocumentWrites(
+            editor: EditRunner(runner: runner), cache: renderings, past: past)
         explorer = SearchResource(node: node, freshness: freshness)
         targets = TargetsResource(node: node, freshness: freshness)
         undo = UndoResource(node: node, past: past, editor: EditRunner(runner: runner))

@@ -75,6 +75,7 @@ struct Handlers: Sendable {
         case .listAccess: admin.access.list
         case .enableAccess: admin.access.enable
         case .addAccess: admin.access.issueToken
+        case .setRights: admin.access.setRights
         case .revokeAccess: admin.access.revoke
         case .trustIssuer: admin.trusting.trust
         case .distrustIssuer: admin.trusting.distrust

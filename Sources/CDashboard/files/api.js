@@ -65,6 +65,8 @@ export function hasRole(role, path = '') {
   const grants = path && state.user.subtrees?.length ? state.user.subtrees.filter(each => isWithin(path, each.path)) : [state.user]
   return grants.some(grant => roles.indexOf(grant.role) >= roles.indexOf(role))
 }
+/** The history has the names of writers, so the right of all clients to read is not enough. */
+export const maySeeHistory = (/** @type {string} */ path) => hasRole(state.user.name ? 'read' : 'owner', path)
 export const ownToken = () => sender.token ?? ''
 export const hasToken = () => Boolean(sender.token)
 /** @returns {string | null} */
@@ -109,6 +111,8 @@ export function request(target, { node, bearer = sender.token, pair = password, 
   const once = isWrite && /^(znodes|documents|transactions|copies)/.test(target)
   // A slow link gets ten seconds more than the node, so that the node's own verdict arrives.
   if (once) options.headers = { 'Request-Timeout': '5s', ...options.headers }
+  // Its writes have conditions, so a node would take them for those of a program.
+  if (once) options.headers = { 'Aviary-Purpose': 'edit', ...options.headers }
   const sent = isWrite && message?.text ? message : null
   if (sent) options.headers = { 'Aviary-Message': encodeURIComponent(sent.text), ...options.headers }
   const noteWarning = answer => {

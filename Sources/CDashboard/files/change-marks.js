@@ -1,6 +1,6 @@
 // People's changes on the time axis, and the dialog that shows them with their Undo.
 
-import { hasRole, request, subtrees } from './api.js'
+import { maySeeHistory, request, subtrees } from './api.js'
 import { ask, empty, failure, h, render } from './dom.js'
 import { count, parentPath, plural, time } from './format.js'
 import { historyView } from './history.js'
@@ -17,7 +17,7 @@ const markDistanceRem = 1.1
 
 /** @type {Record<string, string>} */
 const sentences = {
-  message: 'A write with a message.', apply: 'A document was applied.', deletion: 'Many znodes were deleted.',
+  message: 'A write with a message.', edit: 'A change by hand.', apply: 'A document was deployed.', deletion: 'Many znodes were deleted.',
   undo: 'A change was undone.', rollback: 'A subtree was rolled back.', import: 'A subtree was imported.',
   copy: 'A subtree was copied.', move: 'A subtree was moved.', members: 'The members have changed.',
 }
@@ -115,8 +115,8 @@ async function changeView(change, signal, onApplied) {
   const heading = h('h3', h(`span.tag.${isRoutine(change) ? 'changed' : 'warning'}`, change.kind), ' ', changeText({ ...change, count: 1 }))
   const without = (/** @type {string} */ reason) => [heading, h('p.muted', `${time(change.time)}, ${change.zxid}. ${reason}`)]
   if (change.kind === 'members') return without('The list of events says how.')
-  const owned = subtrees().filter(top => hasRole('owner', top))
-  if (!owned.length) return without('Sign in as an owner or an administrator to see it.')
+  const owned = subtrees().filter(top => maySeeHistory(top))
+  if (!owned.length) return without('Sign in to see it.')
   const query = { scope: 'subtree', since: neighbour(change.zxid, -1n), cursor: neighbour(change.zxid, 1n) }
   const pages = await Promise.all(owned.map(path =>
     request('history', { signal, patience: 60_000, query: { path, ...query } }).catch(error => error.status === 410 ? null : Promise.reject(error))))

@@ -1,6 +1,6 @@
 // The changes of a subtree, with the ways back: undo, restore and rollback.
 
-import { hasRole, request } from './api.js'
+import { hasRole, maySeeHistory, request } from './api.js'
 import { difference, editList } from './diff.js'
 import { button, empty, failure, h, pathLink, render } from './dom.js'
 import { parentPath, plural, time } from './format.js'
@@ -24,7 +24,7 @@ export function historyView(path, signal, /** @type {(() => void) | null} */ aft
   let newestDraw = 0
 
   async function load() {
-    if (!hasRole('owner', path)) return render(element, empty('Sign in as an owner or an administrator to see the history.'))
+    if (!maySeeHistory(path)) return render(element, empty('Sign in to see the history.'))
     await pages.lookForNewer()
     await draw()
   }

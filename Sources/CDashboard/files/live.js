@@ -1,6 +1,6 @@
 // Changes as they happen; sessions, their ephemerals, and locks.
 
-import { follow as followChanges, hasRole, repeat, request, subtrees } from './api.js'
+import { follow as followChanges, hasRole, maySeeHistory, repeat, request, subtrees } from './api.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, failure, field, h, pathLink, render, row, table } from './dom.js'
 import { count, duration, escapePath, isLockEntry, parentPath, plural, preview, time } from './format.js'
@@ -15,7 +15,7 @@ const link = path => pathLink(path)
 const clients = new Map()
 
 async function clientOf(session, path, signal) {
-  if (path && !clients.has(session) && hasRole('owner', path)) {
+  if (path && !clients.has(session) && maySeeHistory(path)) {
     const { json } = await request('history', { signal, patience: 30_000, query: { path, limit: 1 } })
     if (clients.size > 10_000) clients.clear()
     clients.set(session, json.transactions.find(change => change.session === session)?.author)
@@ -77,7 +77,7 @@ function eventsPanel(signal) {
     const [path, text] = [elements.path.value || '/', elements.text.value]
     const wanted = types.filter(name => elements[name].checked)
     const matches = event => wanted.includes(event.type) && (event.path.includes(text) || event.text?.includes(text))
-    const hasAuthors = hasRole('owner', path)
+    const hasAuthors = maySeeHistory(path)
     let [since, seen, rows] = [null, 0, []]
     draw = () => {
       render(status, plural(seen, 'event'))

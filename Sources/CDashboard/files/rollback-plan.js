@@ -5,7 +5,7 @@ import { isWithin, queueOf } from './paths.js'
 
 /** @typedef {'delete' | 'change' | 'create'} Kind */
 /** @typedef {{ path: string, mzxid?: string, label?: string, types?: string[], protected?: boolean, onlyNote?: boolean, recreated?: boolean }} Row */
-/** @typedef {{ path: string, sequentialChildren?: number, writes?: number }} InUse */
+/** @typedef {{ path: string, author?: string, time?: number }} InUse */
 /**
  * @typedef {Record<Kind | 'kept', Row[]> & {
  *   path: string, tag: string, fits: boolean, counts: Record<Kind | 'kept', number>, except: string[], inUse: InUse[]

@@ -3,7 +3,7 @@
 import { request } from './api.js'
 import { difference, protectionWarning, stepsWarning } from './diff.js'
 import { button, h, render } from './dom.js'
-import { count, escapePath, plural } from './format.js'
+import { count, escapePath, plural, time } from './format.js'
 import { revealLine } from './invisible.js'
 import { maskedIfProtected } from './mask.js'
 import { noteIn, typeChange } from './notes.js'
@@ -30,8 +30,7 @@ async function valuesOf(kind, { path, protected: isProtected }, to) {
 }
 
 /** @param {import('./rollback-plan.js').InUse} entry */
-const signOfUse = ({ sequentialChildren, writes }) =>
-  writes == null ? plural(sequentialChildren, 'sequential child', 'sequential children') : `${plural(writes, 'write')} since then`
+const lastWrite = entry => `by ${entry.author ?? 'a program'}${entry.time ? `, ${time(entry.time)}` : ''}`
 
 /**
  * Ticking a box sends nothing, and moves nothing.
@@ -116,8 +115,8 @@ export async function rollbackPreview(plan, { to, moment, except, busy }) {
   const preview = h('div.rollback',
     h('p', `This brings the znode and everything below it back to ${moment}.`),
     warning('Other clients have changed these znodes while you were reading. Leave them out, or confirm the new preview.', busy.map(path => ({ path })), { role: 'alert' }),
-    warning('These znodes look in use. Going back can rewind a counter, or repeat or delete the jobs of a queue.',
-      plan.inUse.filter(each => !changed.has(each.path)).map(each => ({ path: each.path, remark: signOfUse(each) })), { role: 'group', 'aria-label': 'In use' }),
+    warning('Programs are using these znodes. Going back can rewind a counter, or repeat or delete the jobs of a queue.',
+      plan.inUse.filter(each => !changed.has(each.path)).map(each => ({ path: each.path, remark: lastWrite(each) })), { role: 'group', 'aria-label': 'In use' }),
     protectionWarning(plan.delete),
     summary,
     h('div.edits.scroll', { tabindex: 0 },

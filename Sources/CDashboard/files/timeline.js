@@ -45,7 +45,7 @@ export function timelineOf({ now, from = now - hourMs, sampleMs = 5000, samples 
  * Whether programs may make such a change all day.
  * @param {Change} change
  */
-export const isRoutine = ({ kind }) => kind === 'apply' || kind === 'message'
+export const isRoutine = ({ kind }) => ['apply', 'edit', 'message'].includes(kind)
 
 /**
  * When the last outage, failure or unusual change was; 0 if there was none.

@@ -1,7 +1,7 @@
 // The panel of one znode: its value, its ACL, its history and its size.
 
 import { editACL } from './acl-editor.js'
-import { hasRole, news, request, state } from './api.js'
+import { hasRole, maySeeHistory, news, request, state } from './api.js'
 import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
 import { askToDelete } from './deletion.js'
@@ -79,7 +79,7 @@ export function znodePanel(path, signal) {
     render(tools,
       !mayWrite && !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
-      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0, Boolean(acl?.json) && protects(acl.json))),
+      tab === 'History' && maySeeHistory(path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0, Boolean(acl?.json) && protects(acl.json))),
       tab === 'Value' && withMenu([
         canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),

@@ -131,8 +131,11 @@ extension ClientService {
         let write = ClientConnection.Write(operation: operation, identities: connection.identities)
         let weight = Self.weight(ofWrite: bytes, parts: write.parts.count)
         guard hasCapacity(forWriteOf: weight, on: connection) else { return false }
+        let identities =
+            operation.isOfProgram
+            ? connection.identities + [Identity(purpose: .program)] : connection.identities
         let cxid = replica.relay(
-            operation, session: connection.session, identities: connection.identities, now: now)
+            operation, session: connection.session, identities: identities, now: now)
         // A leader that hands over its role takes no writes. This one waits for the next leader.
         guard let cxid, !connection.isClosed else { return false }
         enqueue(

@@ -14,6 +14,9 @@ package struct HistoricTransaction: Equatable, Sendable {
     package var changes: [Change]
     /// See `TxnRecord.author`.
     package var author: String?
+    package var purpose: Purpose?
+    /// False if 0.9 has stored the transaction, and for kinds of transactions that write no values.
+    package var knowsPurpose: Bool = false
 
     package init(
         zxid: Zxid, time: Int64, session: SessionID, operation: OperationCode, changes: [Change],
@@ -37,7 +40,21 @@ extension HistoricTransaction {
         self.init(
             zxid: result.zxid, time: result.header.time, session: result.header.session,
             operation: result.header.type, changes: result.changes, author: result.author)
+        knowsPurpose = operation.rawValue > 0 && operation != .setACL
+        purpose = knowsPurpose ? result.purpose : nil
     }
+
+    /// The files have the purpose in the upper half of the operation, which 0.9 leaves zero.
+    var storedOperation: Int32 {
+        get { operation.rawValue | (knowsPurpose ? purpose?.rawValue ?? Self.noPurpose : 0) << 16 }
+        set {
+            knowsPurpose = newValue >> 16 > 0
+            purpose = knowsPurpose ? Purpose(rawValue: newValue >> 16) : nil
+            operation = OperationCode(rawValue: knowsPurpose ? newValue & 0xFFFF : newValue)
+        }
+    }
+
+    private static let noPurpose: Int32 = 0x7F
 
     /// The approximate size in memory.
     var size: TransactionSize {

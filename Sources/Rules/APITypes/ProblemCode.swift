@@ -348,8 +348,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let inUse: ProblemCode = ProblemCode(
         "in-use", 409, "Znodes are in use",
         """
-        The import would rewind what programs seem to be using, such as a counter or a queue. Leave \
-        those paths out with except, import at that very path, or decide for it with If-Match.
+        The write would take back a change by hand, or the state of a program. Bring that into the \
+        source, or leave those paths out. To write anyway, send If-Match with the tag of a dry run.
         """)
     package static let openACL: ProblemCode = ProblemCode(
         "open-acl", 409, "Write would open a secret",

@@ -1,6 +1,9 @@
 """A managed ensemble of an earlier release goes on, with all that its users have saved."""
 
+import json
 import os
+import re
+import subprocess
 
 import pytest
 from harness import aviary, earlier
@@ -95,3 +98,48 @@ def test_no_protected_znode_opens_at_an_older_member(site):
         node.process.terminate()
         earlier.runs(node, executable)
         check(node.start(), opens=False)
+
+
+@pytest.mark.old_binary
+def test_the_upgrade_step_for_a_pipeline_protects_the_next_fix(site, tmp_path):
+    executable = os.environ["AVIARY_OLD_BINARY"]
+    *members, _ = site.nodes
+    for node in members:
+        earlier.runs(node, executable)
+    managed.found(*members)
+    node, file = members[0], tmp_path / "app.yaml"
+    file.write_text("host: primary\nport: 1\n")
+    node.run("apply", "/app", file, "-y")
+    node.run("set", "/app/host", "standby")
+    variables = aviary.environment() | {
+        "AVIARY_ENDPOINTS": f"https://127.0.0.1:{node.port}",
+        "AVIARY_CACERT": str(node.folder / "ca.pem"),
+        "AVIARY_TOKEN": node.run("access", "add", "pipeline", "write:/app"),
+        "PATH": f"{aviary.binary().parent}:{os.environ['PATH']}",
+    }
+    for each in members:
+        each.process.terminate()
+        earlier.runs(each, aviary.binary())
+        each.start().wait_until_current()
+    changelog = (aviary.ROOT / "CHANGELOG.md").read_text()
+    step = re.search(r"^  (aviary diff .*)$", changelog, re.MULTILINE)[1]
+
+    def run_step():
+        return subprocess.run(step, shell=True, cwd=tmp_path, env=variables, check=False).returncode
+
+    assert (run_step(), node.run("get", "/app/host")) == (1, "standby")
+    file.write_text("host: standby\nport: 1\n")
+    assert run_step() == 0
+    file.write_text("host: primary\nport: 1\n")
+    node.run("apply", "/app", file, "-y")
+    node.run("set", "/app/port", 2, "-m", "INC-1")
+    assert "INC-1" in node.attempt("apply", "/app", file, "-y").stderr
+
+    # The last release reads the history that this build has written.
+    for each in members:
+        each.process.terminate()
+        earlier.runs(each, executable)
+        each.start().wait_until_current()
+    assert "INC-1" in node.run("history", "/app/port")
+    node.run("undo", json.loads(node.run("history", "/app/port", "-n", 1, "--json"))["zxid"], "-y")
+    assert node.run("get", "/app/port") == "1"

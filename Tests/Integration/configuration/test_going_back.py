@@ -112,8 +112,7 @@ def used(cli, http, top):
     moment = http.patch(document(top), {"counter": 0, "color": "blue"}).expect(200).zxid
     (cli.folder / "old.ndjson").write_text(cli.run("export", top).stdout)
     (cli.folder / "old.json").write_text(http.get(document(top)).text)
-    for number in range(1, 13):
-        http.put(znode(f"{top}/counter"), str(number)).expect(200)
+    http.put(znode(f"{top}/counter", version=0), "1").expect(200)
     http.delete(znode(job)).expect(204)
     add_job(http, f"{top}/jobs")
     http.put(znode(f"{top}/color"), "red").expect(200)
@@ -140,7 +139,8 @@ def test_a_script_rewinds_nothing_that_is_in_use(cli, http, top, used, command):
 def test_what_is_in_use_is_rewound_on_request(cli, http, top, used):
     assert f"{top}/jobs" in cli.run("apply", top, "old.json", "--prune", "-y", status=65).stderr
     assert f"{top}/counter" in cli.run("apply", top, "old.json", "-y", status=65).stderr
-    cli.run("rollback", f"{top}/counter", "--to", used, "-y")
+    cli.run("rollback", f"{top}/counter", "--to", used, "-y", status=65)
+    cli.run("rollback", f"{top}/counter", "--to", used, "-y", "--force")
     assert http.get(znode(f"{top}/counter")).json["text"] == "0"
     target, body = tree(top, onConflict="replace", prune=True), cli.text("old.ndjson")
     assert f"{top}/jobs" in http.put(target, body).problem(409, "in-use")["paths"]

@@ -165,7 +165,7 @@ def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
     ensemble = make_ensemble().wait_announced().wait_sessions()
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
     monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
-    for page in (HISTORY, "docs/guides/secrets.md"):
+    for page in (HISTORY, "docs/guides/secrets.md", "docs/guides/deployments.md"):
         documents.run(ensemble, documents.blocks(page, language="console"), tmp_path)
         ensemble[1].http.delete("/v1/znodes/app?recursive=true").expect(204, 404)
 

@@ -81,7 +81,8 @@ struct Questions {
         // These are for administrators and members, from whom nothing is secret.
         case .putQuota, .deleteQuota, .listSessions, .forget, .addMember, .changeMember,
             .removeMember, .handOver, .replaceSecret, .invite, .cancelInvitation, .listAccess,
-            .enableAccess, .addAccess, .revokeAccess, .trustIssuer, .distrustIssuer, .addRule,
+            .enableAccess, .addAccess, .setRights, .revokeAccess, .trustIssuer, .distrustIssuer,
+            .addRule,
             .publishSubtree, .withdrawSubtree, .listClients, .listWatchers, .listSnapshots,
             .takeSnapshot, .downloadSnapshot, .getRecovery, .getRecoveryReport, .exportHeldTree,
             .raiseRecoveryFlag, .exportHistory:

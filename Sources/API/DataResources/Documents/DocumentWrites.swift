@@ -4,6 +4,8 @@ import Edits
 import HTTPServer
 import JSON
 import Jute
+import Node
+import NodeCore
 package import Pipeline
 import Routes
 import Text
@@ -12,6 +14,7 @@ import Text
 package struct DocumentWrites: Sendable {
     let editor: EditRunner
     let cache: RenderingCache
+    let past: PastReads
     let openDocuments: OpenDocuments = OpenDocuments()
 
     package func writeDocument(_ call: Call) throws(Problem) -> Reply {
@@ -30,14 +33,22 @@ package struct DocumentWrites: Sendable {
         if case .tags = condition.ifNoneMatch {
             throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
         }
-        let change = DocumentChange(
+        var change = DocumentChange(
             path: call.path, document: try Self.parse(call.request.body),
             merges: call.method == .patch,
             acl: try Self.acl(call), ifMatch: condition.ifMatch,
             mustBeMissing: condition.ifNoneMatch != nil,
             isDryRun: isDryRun, mayDelete: mayDelete, statesExact: values != nil,
             render: cache.rendering, openDocuments: openDocuments)
-        return editor.answer(call, for: .apply, isDryRun: isDryRun, change.plan)
+        change.statedPurpose = call.purpose
+        let review: ChangeRunner.Review<Edit> = { [past] edit throws(Problem) in
+            let findings = try await past.find(edit.lastWriters, for: call)
+            if !isDryRun { try findings.inUse.requireEmpty() }
+            edit.inUse = findings.inUse
+            if !past.node.status.isOutOfSpace { edit.adopt(findings) }
+        }
+        return editor.answer(
+            call, for: change.purpose, isDryRun: isDryRun, review: review, change.plan)
     }
 
     private static func acl(_ call: Call) throws(Problem) -> [ACL]? {

@@ -25,6 +25,8 @@ struct Event: Sendable {
     var isForgotten: (value: Bool, previous: Bool) = (false, false)
     /// Whether an ACL hides the values from some clients, then or now.
     var isProtected: Bool = false
+    /// Nil unless the client wants them, and may see them.
+    var attribution: (author: String?, message: String?)?
 
     /// Removes the values of an event that a mark covers. A value that the znode still has stays.
     mutating func forgetValues(present tree: DataTree) {
@@ -44,6 +46,7 @@ struct Event: Sendable {
     func valueBytes(_ filter: EventFilter) -> Int {
         (filter.includesValue ? data?.count ?? 0 : 0)
             + (filter.includesPrevious ? previous?.data?.count ?? 0 : 0)
+            + (attribution.map { 6 * ($0.message?.utf8.count ?? 0) + 128 } ?? 0)
     }
 
     /// How many bytes the values grow by in JSON. Reads the whole values.
@@ -71,6 +74,10 @@ struct Event: Sendable {
             isForgotten.value ? json.member("forgotten", true) : json.data(data ?? [])
         }
         if isProtected { json.member("protected", true) }
+        if let attribution {
+            json.member("author", attribution.author)
+            json.member("message", ifPresent: attribution.message)
+        }
         guard filter.includesPrevious, let previous else { return }
         json.object("previous") { json in
             if previous.data != nil || previous.attributes.stat.dataLength == 0 {

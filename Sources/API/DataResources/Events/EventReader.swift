@@ -176,6 +176,13 @@ struct EventReader: Sendable {
             if isQuick { examinedBytes += 32 * transaction.changes.count }
             if isTooSlow { return nil }
             var previousBytes = 0
+            let attribution =
+                filter.includesAuthor
+                ? (
+                    Attribution(stored: transaction.author).author,
+                    transaction.message(unless: forgotten)
+                )
+                : nil
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
                 guard !isTooSlow, filter.matches(event.kind, at: event.path) else {
@@ -196,6 +203,9 @@ struct EventReader: Sendable {
                             return true
                         }
                         event.previous = nil
+                    }
+                    if attribution != nil, credentials.maySeeAuthors(at: event.path) {
+                        event.attribution = attribution
                     }
                     event.isProtected =
                         acls.protect && (filter.includesValue || filter.includesPrevious)

@@ -11,87 +11,6 @@ import Replica
 import Routes
 import ZnodeTree
 
-/// A page of the history: one line for each change of a znode, the newest first.
-private struct HistoryPage: Sendable {
-    /// The changes, as the elements of a JSON array.
-    var lines = JSONWriter()
-    var count = 0
-    /// The oldest transaction on this page. The next page has only older ones. Nil if this is the
-    /// last page.
-    var next: Zxid?
-    /// Where the history begins, if this page reaches its removed part.
-    var beginning: (after: Zxid, time: Int64?)?
-
-    /// A page of a filtered history ends after this many transactions, even if it is empty.
-    static let maxVisited: Int = 100_000
-    /// A page also ends at this size, because one path can take megabytes.
-    static let maxBytes = 8 << 20
-
-    /// Reads one page.
-    ///
-    /// - Parameters:
-    ///   - reader: Reads the history.
-    ///   - subject: The znodes whose changes are wanted.
-    ///   - after: The page has only transactions after this one. Nil means the whole history.
-    ///   - through: The newest transaction that the page may have.
-    ///   - author: The page has only the transactions of this client. Nil means those of all.
-    ///   - except: The subtrees that the page leaves out.
-    ///   - isShown: Whether the client may see a change.
-    ///   - forgotten: Hides the messages of the transactions that it concerns.
-    ///   - limit: The number of lines at which the page ends. A page can be longer, because a
-    ///     transaction is never split.
-    /// - Returns: The page.
-    /// - Throws: `HistoryGone` if the history does not reach back to `after`.
-    static func read(
-        _ reader: HistoryReader, _ subject: HistoryFilter, after: Zxid?, through: Zxid,
-        author: String?, except: [ZnodePath], isShown: (Change) -> Bool, forgotten: ForgottenValues,
-        limit: Int
-    ) throws(HistoryGone) -> HistoryPage {
-        var page = HistoryPage()
-        var last: Zxid?
-        var visited = 0
-        let isFiltered = author != nil || !except.isEmpty
-        var subject = subject
-        subject.showsMessages = true
-        try reader.forEachBackward(subject, after: after, through: through) { transaction in
-            if page.count >= limit || page.lines.bytes.count >= maxBytes
-                || isFiltered && visited >= maxVisited
-            {
-                page.next = last
-                return false
-            }
-            visited += 1
-            if isFiltered { last = transaction.zxid }
-            let attribution = Attribution(stored: transaction.author)
-            if let author, attribution.author != author { return true }
-            let showsMessage =
-                attribution.message != nil
-                && !transaction.changes.contains { forgotten.covers($0.path, at: transaction.zxid) }
-            for change in transaction.changes.reversed()
-            where subject.matches(change)
-                && !SystemPath.isHidden(change.path, from: subject.path)
-                && !except.contains(where: change.path.isAtOrBelow) && isShown(change)
-            {
-                page.lines.object { json in
-                    json.member("zxid", transaction.zxid)
-                    json.member("time", transaction.time)
-                    json.member("session", transaction.session)
-                    json.member("author", attribution.author)
-                    if showsMessage { json.member("message", attribution.message) }
-                    json.member("operation", "\(transaction.operation)")
-                    json.member("type", EventKind(change.kind).rawValue)
-                    json.member("path", change.path)
-                    json.member("version", change.znode.stat.version)
-                }
-                page.count += 1
-                last = transaction.zxid
-            }
-            return true
-        }
-        return page
-    }
-}
-
 /// `/v1/history`, and the history for other members.
 package struct HistoryResource: Sendable {
     let node: any NodeInterface
@@ -105,7 +24,10 @@ package struct HistoryResource: Sendable {
             throw Problem(.badParameter, "The parameter path is missing.")
         }
         let path = try ZnodePath.parseAllowingTrailingSlash(Array(text.utf8))
-        try OwnerAccess.require(path, call.credentials)
+        if call.credentials.role < .admin {
+            try call.credentials.require(call.credentials.roleForAuthors, at: path)
+            try SystemPath.requireOrdinary(path)
+        }
         let stated = try call.query.choice("scope", Interest.Scope.self)
         let scope: HistoryFilter.Scope =
             switch stated {
@@ -120,17 +42,17 @@ package struct HistoryResource: Sendable {
         let author = try call.query.text("author", isASCII: false)
         let except = try RollbackRequest.exceptions(
             call.query.texts("except").map { Array($0.utf8) }, below: path)
+        let choice = HistoryPage.Choice(
+            subject: subject, author: author, except: except, limit: limit)
         return try freshness.whenFresh(call, after: before, isShort: { true }) {
             past.answerFromHistory(
                 to: since ?? .zxid(.zero), of: nil, call,
                 past: { reader, moment throws(HistoryGone) in
-                    var access = OwnerAccess(call.credentials)
-                    var page = try HistoryPage.read(
-                        reader, subject, after: since == nil ? nil : moment.zxid,
-                        through: min(moment.now, before ?? moment.now), author: author,
-                        except: except,
-                        isShown: { access.mayRead($0, now: moment.present) },
-                        forgotten: ForgottenValues(in: moment.present), limit: limit)
+                    var page = try HistoryPage(
+                        choice, after: since == nil ? nil : moment.zxid,
+                        through: min(moment.now, before ?? moment.now), for: call.credentials,
+                        reader,
+                        present: moment.present)
                     if since == nil, page.next == nil, case let floor = node.history.floor,
                         floor > .zero
                     {
@@ -139,10 +61,10 @@ package struct HistoryResource: Sendable {
                     return (page, moment.now)
                 },
                 answer: { page, now throws(Problem) in
-                    let size = 64 + page.lines.bytes.count
+                    let text = page.text
                     return .now(
-                        call.json(zxid: now, reserving: size) { json in
-                            json.array("transactions") { $0.verbatim(page.lines.bytes) }
+                        call.json(zxid: now, reserving: 64 + text.count) { json in
+                            json.array("transactions") { $0.verbatim(text) }
                             json.member("next", page.next.map { node.cursor($0).text })
                             if let beginning = page.beginning {
                                 json.object("beginning") { json in

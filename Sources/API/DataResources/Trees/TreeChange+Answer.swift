@@ -10,17 +10,23 @@ import ZnodeTree
 
 extension TreeChange {
     /// Makes the change. A dry run only answers with the differences.
-    func answer(_ call: Call, _ runner: ChangeRunner) async throws(Problem) -> HTTPResponse {
+    func answer(_ call: Call, _ runner: ChangeRunner, _ past: PastReads) async throws(Problem)
+        -> HTTPResponse
+    {
         let caller = (call.credentials.role == .admin ? call.administrator : call.caller).restoring
             .stating(moment == nil ? .import : .rollback)
         if isDryRun {
-            let plan = try await runner.preview(call, as: caller, on: .comparing, compare)
+            var plan = try await runner.preview(call, as: caller, on: .comparing, compare)
+            plan.inUse = try await past.find(plan.lastWriters, for: call).inUse
             return call.json(
                 zxid: plan.difference.currentTree.lastApplied, tag: plan.tag
             ) { TreePreview(plan: plan, moment: moment, limit: limit).write(to: &$0) }
         }
         let done = try await runner.run(
-            call, as: caller, on: .comparing, retryPolicy: .attempts(16), planner: plan)
+            call, as: caller, on: .comparing, retryPolicy: .attempts(16), planner: plan,
+            review: { plan throws(Problem) in
+                try await past.find(plan.lastWriters, for: call).inUse.requireEmpty()
+            })
         return call.json(zxid: done.last.zxid) { json in
             json.member("zxid", done.last.zxid)
             for (name, count) in done.progress.counts.members { json.member(name, count) }

@@ -175,9 +175,8 @@ package struct TreesResource: Sendable {
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
                 createsParents: createsParents, approved: approved)
             change.openACLs = acls
-            change.now = node.wallClock
             change.isUnattended = !call.headers.contains("If-Match")
-            return try await change.answer(call, runner)
+            return try await change.answer(call, runner, past)
         }
     }
 
@@ -252,7 +251,7 @@ package struct TreesResource: Sendable {
             change.pastACLs = earlier.acls
             return .task { [change] () throws(Problem) in
                 defer { withExtendedLifetime((slot, earlier.share)) {} }
-                return try await change.answer(call, runner)
+                return try await change.answer(call, runner, past)
             }
         }
     }

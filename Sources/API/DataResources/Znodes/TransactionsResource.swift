@@ -14,7 +14,10 @@ package struct TransactionsResource: Sendable {
         _ = try call.query.flag("retype")
         let request = try TransactionRequest(call)
         let (kinds, steps) = (request.kinds, request.steps)
-        return .submit(.transaction(steps), call.caller, timeout: call.timeLeft, isCounted: true) {
+        return .submit(
+            .transaction(steps), call.caller(of: .transaction(steps)), timeout: call.timeLeft,
+            isCounted: true
+        ) {
             outcome throws(Problem) in
             // This closure runs on the replica's thread, which all writes need. So make a long
             // answer on another queue.

@@ -95,11 +95,13 @@ package final class AdmissionControl: Sendable {
     @inline(__always) private func requireRole(
         for match: MatchedRequest, _ head: HTTPRequestHead, _ credentials: Credentials
     ) throws(Problem) {
-        try credentials.require(match.operation?.role ?? .none)
+        let isLooking = match.traits.contains(.document) ? try match.query.flag("dryRun") : false
+        let role = isLooking ? .read : match.operation?.role ?? .none
+        try credentials.require(role)
         // Even a read could otherwise push the earlier lines out of the audit log.
         if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
         if case .path(let path) = match.target {
-            try credentials.require(match.operation?.role ?? .none, at: path)
+            try credentials.require(role, at: path)
         }
     }
 

@@ -35,7 +35,7 @@ extension OriginCheck {
     private static let ownHeaders: String = """
         Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
         Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
-        Request-Timeout, Last-Event-ID, Aviary-Message
+        Request-Timeout, Last-Event-ID, Aviary-Message, Aviary-Purpose
         """
 
     /// The lists of field names in a preflight request. Browsers and libraries add fields of their

@@ -14,6 +14,7 @@ package struct EventFilter: Sendable {
     let kinds: Interest.Kinds
     package let includesValue: Bool
     package let includesPrevious: Bool
+    package let includesAuthor: Bool
 
     private static let maxPaths = 1_000
 
@@ -41,11 +42,13 @@ package struct EventFilter: Sendable {
         kinds = try EventFilter.parseKinds(query.text("types"), scope)
         let parts =
             try query.text("include")?.split(separator: ",", omittingEmptySubsequences: false) ?? []
-        guard parts.allSatisfy({ $0 == "value" || $0 == "previous" }) else {
-            throw Problem(.badParameter, "The parameter include can only list value and previous.")
+        guard parts.allSatisfy({ ["value", "previous", "author"].contains($0) }) else {
+            throw Problem(
+                .badParameter, "The parameter include can only list value, previous and author.")
         }
         includesValue = parts.contains("value")
         includesPrevious = parts.contains("previous")
+        includesAuthor = parts.contains("author")
     }
 
     private static func parseKinds(

@@ -28,6 +28,8 @@ package final class Call: Sendable {
     /// The header `Idempotency-Key`.
     package let key: IdempotencyKey?
     let message: WriteMessage?
+    /// The header `Aviary-Purpose`.
+    package let statedPurpose: Purpose?
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.
     package let wait: Duration?
@@ -71,6 +73,7 @@ package final class Call: Sendable {
         message =
             request.head.method == .get
             ? nil : headers["Aviary-Message"].flatMap { WriteMessage($0, at: context.node) }
+        statedPurpose = request.head.method == .get ? nil : try Call.purpose(headers, traits)
         wait =
             traits.contains(.waits)
             ? try WaitPreference.parse(
@@ -83,6 +86,15 @@ package final class Call: Sendable {
         use =
             session == nil
             ? nil : context.node.sessionUses.begin(session, silence: { client.peerSilence })
+    }
+
+    private static func purpose(_ headers: HTTPHeaders, _ traits: Resource.Traits) throws(Problem)
+        -> Purpose?
+    {
+        guard let text = headers["Aviary-Purpose"] else { return nil }
+        if isSame(text, as: "edit") { return .edit }
+        if isSame(text, as: "deploy"), traits.contains(.document) { return .apply }
+        throw Problem(.badRequest, "Aviary-Purpose must be edit, or deploy for a document.")
     }
 
     /// Reads `?timeout=` or `Request-Timeout`.
@@ -145,7 +157,20 @@ package final class Call: Sendable {
         // The handlers of the routes with this parameter have refused a malformed one.
         if query.count > 0 { caller.mayRetype = (try? query.flag("retype")) == true }
         if case .kept(let text) = message { caller.identities.append(Identity(message: text)) }
+        if let purpose { caller.identities.append(Identity(purpose: purpose)) }
         caller.key = key.map { ($0, fingerprint) }
+        return caller
+    }
+
+    /// The purpose that the headers show. A stated one wins, so a deployment can run under a lock.
+    package var purpose: Purpose? { statedPurpose ?? (fence == nil ? nil : .program) }
+
+    /// `caller`, for a write as the client has sent it. Compiled requests have further conditions.
+    package func caller(of write: Write) -> Caller {
+        var caller = caller
+        if purpose == nil, write.isOfProgram {
+            caller.identities.append(Identity(purpose: .program))
+        }
         return caller
     }
 

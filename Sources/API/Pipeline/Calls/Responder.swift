@@ -108,7 +108,8 @@ package final class Responder: Sendable {
             return response
         case .write(let write):
             let submitted = call.markQuorumWaitStart()
-            context.node.submit(write, call.caller, timeout: call.timeLeft) { [pending] outcome in
+            context.node.submit(write, call.caller(of: write), timeout: call.timeLeft) {
+                [pending] outcome in
                 self.metrics.countWrite(
                     received: call.request.head.receivedAt, submitted: submitted)
                 pending.resume { () throws(Problem) in

@@ -24,6 +24,8 @@ package struct ChangeRunner: Sendable {
     }
 
     package typealias Planner<Plan> = @Sendable (PlanningContext) throws(Problem) -> Plan
+    /// Can refuse or extend a plan, and may wait for the history.
+    package typealias Review<Plan> = @Sendable (inout Plan) async throws(Problem) -> Void
 
     package let node: any NodeInterface
     package let queues: WorkQueues
@@ -35,9 +37,10 @@ package struct ChangeRunner: Sendable {
     /// Other clients may keep creating znodes that need another preparation.
     private static let maxPreparations: Int = 3
 
-    /// The plan that `run` would carry out now, or its refusal.
+    /// The plan that `run` would carry out now, or its refusal. Without `isTried`, the plan is not tried
+    /// against ACLs for writing, quotas and the disk.
     package func preview<Plan: PlannedChange>(
-        _ call: Call, as caller: Caller, on queue: WorkQueues.Name,
+        _ call: Call, as caller: Caller, on queue: WorkQueues.Name, isTried: Bool = true,
         _ planner: @escaping Planner<Plan>
     ) async throws(Problem) -> Plan {
         try await node.awaitLinearization(call)
@@ -46,6 +49,12 @@ package struct ChangeRunner: Sendable {
             // The request was admitted with an older tree, and no transaction will check it again.
             try call.requireCurrentRights()
             if let fence = call.fence { try node.requireLock(fence) }
+            guard isTried else {
+                let basis = call.planBasis()
+                let plan = try planner(basis)
+                try plan.requireNoExposure(in: basis.tree)
+                return plan
+            }
             let plan = try plan(call, caller: caller, progress: ChangeProgress(), planner: planner)
             if node.status.isOutOfSpace, plan.write(at: 0)?.needsSpace(for: caller) == true {
                 throw call.problem(.refused(.init(.noSpace)), nil)
@@ -55,13 +64,14 @@ package struct ChangeRunner: Sendable {
     }
 
     /// Plans from the newest state, and submits. Plans again after another client's write.
-    /// `willApply` gets the next step of a plan, and can end the change.
+    /// `review` gets each plan. `willApply` gets the next step of a plan, and can end the change.
     ///
     /// - Returns: The last plan, what all plans have applied, and the last transaction. A change
     ///   without differences commits an empty one.
     package func run<Plan: PlannedChange>(
         _ call: Call, as caller: Caller, on queue: WorkQueues.Name, retryPolicy: RetryPolicy,
         planner: @escaping Planner<Plan>,
+        review: (inout Plan) async throws(Problem) -> Void = { _ in },
         willApply: (Plan, _ step: Int) throws(Problem) -> Void = { _, _ in }
     ) async throws(Problem) -> (plan: Plan, progress: ChangeProgress, last: WriteOutcome.Committed)
     {
@@ -75,7 +85,7 @@ package struct ChangeRunner: Sendable {
         do throws(Problem) {
             while true {
                 let plannedAt = node.servedZxid
-                let plan = try await queues[queue].run { [progress] () throws(Problem) in
+                var plan = try await queues[queue].run { [progress] () throws(Problem) in
                     // A long preparation must not be in vain.
                     let isJustPrepared = progress.preparedFor != nil && progress.collisions == 0
                     try retryPolicy.requireRetryAllowed(
@@ -90,6 +100,7 @@ package struct ChangeRunner: Sendable {
                     turn = (folder, await turns.enter(folder, until: deadline))
                     if node.servedZxid != plannedAt || .now >= deadline { continue }
                 }
+                try await review(&plan)
                 guard
                     try await apply(
                         plan, for: call, caller: caller, progress: &progress, willApply: willApply)

@@ -78,6 +78,9 @@ package struct Condition: Equatable, Sendable {
 
     package static func version(_ version: Int32) -> Condition { Condition(version: version) }
 
+    /// Whether the client has read the znode, and has named its version or tag.
+    var namesState: Bool { version != -1 || mzxids != nil }
+
     /// Whether the condition is true of an existing znode.
     func holds(of stat: Stat) -> Bool {
         !mustBeMissing && mzxids?.contains(stat.mzxid) != false
@@ -136,6 +139,19 @@ extension Write {
             .setACL(let path, _, _):
             path
         case .transaction, .createSession, .closeSession, .barrier, .changeMembers, .handOver: nil
+        }
+    }
+
+    /// See `Operation.isOfProgram`.
+    package var isOfProgram: Bool {
+        switch self {
+        case .put(_, _, let condition, _), .delete(_, let condition, _): condition.namesState
+        case .create(_, _, let creation): creation.mode?.isLastingSequence == true
+        case .transaction(let steps):
+            steps.contains {
+                $0.operation.isOfProgram || $0.condition.namesState || $0.value != nil
+            }
+        default: false
         }
     }
 

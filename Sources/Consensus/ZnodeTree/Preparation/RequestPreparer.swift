@@ -142,9 +142,12 @@ package struct RequestPreparer: Sendable {
         {
             return record
         }
-        // A message or a purpose must not make a write too large.
+        // A message must not make a write too large. Each member has room for the longest name.
+        let author = request.input.identities.author
+        let hasRoom = author?.utf8.count ?? 0 <= TxnRecord.maxAuthorBytes - 16
         return TxnRecord(
-            header: header, txn: txn, digest: digest, author: request.input.identities.author)
+            header: header, txn: txn, digest: digest, author: author,
+            purpose: hasRoom ? purpose : nil)
     }
 
     private mutating func txn(

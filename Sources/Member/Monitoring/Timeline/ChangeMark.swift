@@ -6,7 +6,7 @@ package import ZnodeTree
 /// It has no path, author or message. Viewers get those from the history, with their own rights.
 package struct ChangeMark: Equatable, Sendable {
     package enum Kind: String, CaseIterable, Sendable {
-        case message, apply, deletion, undo, rollback, `import`, copy, move, members
+        case message, edit, apply, deletion, undo, rollback, `import`, copy, move, members
     }
 
     package let kind: Kind
@@ -34,7 +34,8 @@ package struct ChangeMark: Equatable, Sendable {
     private static func kind(of result: borrowing TxnResult) -> Kind? {
         if result.header.type == .reconfig { return .members }
         let hasMessage = result.author?.utf8.contains(0) == true
-        guard result.purpose != nil || hasMessage || result.changes.count >= largeFolder else {
+        let isStated = result.purpose != nil && result.purpose != .program
+        guard isStated || hasMessage || result.changes.count >= largeFolder else {
             return nil
         }
         let changes = result.changes.lazy.filter { !SystemPath.isHidden($0.path, from: .root) }
@@ -46,7 +47,8 @@ package struct ChangeMark: Equatable, Sendable {
         case .import: .import
         case .copy: .copy
         case .move: .move
-        case nil: isLargeDeletion(changes) ? .deletion : hasMessage ? .message : nil
+        case .edit: isLargeDeletion(changes) ? .deletion : hasMessage ? .message : .edit
+        case nil, .program: isLargeDeletion(changes) ? .deletion : hasMessage ? .message : nil
         }
     }
 

@@ -24,7 +24,7 @@ extension HistoricTransaction {
                     fields.put(bigEndian: zxid.rawValue)
                     fields.put(bigEndian: time)
                     fields.put(bigEndian: session.rawValue)
-                    fields.put(bigEndian: operation.rawValue)
+                    fields.put(bigEndian: storedOperation)
                     // The number of changes fits into an Int32, because a transaction has at most
                     // 32 MiB.
                     fields.put(bigEndian: Int32(changes.count - written))
@@ -62,7 +62,8 @@ struct HistoryPartReader {
         var part = HistoricTransaction(
             zxid: try reader.readZxid(), time: try reader.readLong(),
             session: try reader.readSessionID(),
-            operation: OperationCode(rawValue: try reader.readInt()), changes: [])
+            operation: .multi, changes: [])
+        part.storedOperation = try reader.readInt()
         let left = Int(try reader.readInt())
         if tag == .authoredPart { part.author = try reader.readString() }
         if remaining > 0 {

@@ -24,6 +24,8 @@ enum HistoryRecord {
         /// The number of changes in this record and in the transaction's later records; 0 for a
         /// mark.
         var remaining = 0
+        /// See `HistoricTransaction.storedOperation`.
+        var operation: Int32 = 0
 
         /// Nil if the record has an unknown tag. Throws an error if it is too short.
         init?(_ payload: JuteReader) throws(JuteError) {
@@ -32,8 +34,9 @@ enum HistoryRecord {
             zxid = try reader.readZxid()
             if tag == .mark { return }
             time = try reader.readLong()
-            // Skips the session and the operation.
-            try reader.skip(12)
+            // Skips the session.
+            try reader.skip(8)
+            operation = try reader.readInt()
             remaining = Int(try reader.readInt())
         }
     }

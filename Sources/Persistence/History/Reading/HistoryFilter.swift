@@ -41,6 +41,13 @@ package struct HistoryFilter: Equatable, Sendable {
         keys = paths.map { HistoryKey($0) }.sorted()
     }
 
+    /// A subject for some keys of the index. It may match other changes too. Nil without keys.
+    init?(keys: [HistoryKey]) {
+        guard let top = ZnodePath.commonAncestor(of: keys.map(\.path)) else { return nil }
+        self.init(top, .subtree)
+        self.keys = keys.sorted()
+    }
+
     package func matches(_ change: Change) -> Bool {
         matches(change.path, changesParent: change.parent != nil)
     }

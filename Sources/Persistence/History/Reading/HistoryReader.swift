@@ -63,7 +63,7 @@ extension ChangeHistory {
     }
 
     /// See `HistoryWindow.transactions(through:limit:)`.
-    fileprivate func recentTransactions(
+    func recentTransactions(
         through zxid: Zxid, limit: Int
     ) -> (transactions: [HistoricTransaction], after: Zxid)? {
         ledger.withLock { $0.window.transactions(through: zxid, limit: limit) }
@@ -183,6 +183,17 @@ package struct HistoryReader {
         _ subject: HistoryFilter, after: Zxid?, through: Zxid,
         _ body: (HistoricTransaction) -> Bool
     ) throws(HistoryGone) {
+        try forEachBackward(
+            subject, after: after, through: through, where: { _ in true },
+            keepsReplaced: { _ in false }, body)
+    }
+
+    /// The same with `isWanted` as in `forEach`. `keepsReplaced` picks the changes that keep their
+    /// replaced data.
+    func forEachBackward(
+        _ subject: HistoryFilter, after: Zxid?, through: Zxid, where isWanted: (HistoryKey) -> Bool,
+        keepsReplaced: (Change) -> Bool, _ body: (HistoricTransaction) -> Bool
+    ) throws(HistoryGone) {
         var position = through
         while true {
             try checkNotInterrupted()
@@ -204,7 +215,7 @@ package struct HistoryReader {
                 let goesOn = try visit(
                     file, subject: subject, after: max(after, base), through: position,
                     isBackward: true,
-                    where: { _ in true }, body: body)
+                    keepsReplaced: keepsReplaced, where: isWanted, body: body)
                 guard goesOn else { return try checkNotInterrupted() }
                 position = base
             }
@@ -301,7 +312,8 @@ package struct HistoryReader {
     /// or if the read must stop.
     private func visit(
         _ file: File, subject: HistoryFilter, after: Zxid, through: Zxid,
-        isBackward: Bool = false, where isWanted: (HistoryKey) -> Bool,
+        isBackward: Bool = false, keepsReplaced: (Change) -> Bool = { _ in false },
+        where isWanted: (HistoryKey) -> Bool,
         body: (HistoricTransaction) -> Bool
     ) throws(HistoryGone) -> Bool {
         do throws(StorageError) {
@@ -319,7 +331,9 @@ package struct HistoryReader {
                     if mustStop() { return false }
                     guard isBackward else { return body(piece) }
                     var piece = piece
-                    piece.changes.forgetReplacedData()
+                    for index in piece.changes.indices where !keepsReplaced(piece.changes[index]) {
+                        piece.changes[index].replaced.data = nil
+                    }
                     if whole == nil { whole = piece } else { whole?.changes += piece.changes }
                     return true
                 }
@@ -332,7 +346,7 @@ package struct HistoryReader {
         }
     }
 
-    private func places(
+    func places(
         of subject: HistoryFilter, in file: File
     ) throws(StorageError) -> [KeyedPosition] {
         guard file.next != nil else {

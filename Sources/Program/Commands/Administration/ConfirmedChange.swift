@@ -60,6 +60,8 @@ struct ConfirmedChange {
     var printed: (JSONValue) -> JSONValue = { $0 }
     /// Can refuse a preview before it is approved.
     var check: (_ preview: JSONValue) async throws(AviaryError) -> Void = { _ in }
+    /// Whether a preview without differences must be applied too. That needs no question.
+    var isNeededAnyway: (_ preview: JSONValue) -> Bool = { _ in false }
 
     /// False for a change that writes no znodes of users.
     var isFenced: Bool = true
@@ -113,7 +115,7 @@ struct ConfirmedChange {
         let preview = try answer.json()
         if flags.asJSON, flags.isDryRun { output(json: printed(preview)) }
         let next = flags.next(changesAnything: await show(preview, flags.asJSON))
-        if next == .stop { return nil }
+        if next == .stop { return !flags.isDryRun && isNeededAnyway(preview) ? answer : nil }
         try await check(preview)
         // Without a tag, the question would be in vain.
         _ = try approval.tag(of: answer)

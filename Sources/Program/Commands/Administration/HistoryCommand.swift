@@ -6,7 +6,7 @@ import Text
 
 struct HistoryCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "history", abstract: "List earlier changes, newest first (owners).",
+        commandName: "history", abstract: "List earlier changes, newest first.",
         discussion: """
               aviary history /app
               aviary history /app/color --since 2h --diff
@@ -42,27 +42,52 @@ struct HistoryCommand: ClientCommand {
         }
     }
 
-    func run(_ client: EnsembleClient) async throws(AviaryError) {
+    /// The newest changes below one top, and whether there are more.
+    private func read(_ top: ZnodePath, _ client: EnsembleClient) async throws(AviaryError) -> (
+        changes: [JSONValue], isCut: Bool, beginning: JSONValue?
+    ) {
+        if top != path.path, except.contains(where: { top.isAtOrBelow($0.path) }) {
+            return ([], false, nil)
+        }
+        let left = except.filter { top == path.path || $0.path.isAtOrBelow(top) }
         var changes: [JSONValue] = []
         var cursor: String?
-        var isCut = false
-        var beginning: JSONValue?
-        repeat {
+        while true {
             let page = try await client.send(
                 Request(
                     .GET, "/v1/history", nil,
                     [
-                        "path": "\(path.path)", "scope": scope.scope.rawValue, "since": since?.text,
+                        "path": "\(top)", "scope": scope.scope.rawValue, "since": since?.text,
                         "limit": "\(min(10_000, limit))", "cursor": cursor, "author": author,
                         "consistency": local ? "local" : nil,
                     ]
-                ).with(parameter: "except", each: except.map(\.text))
+                ).with(parameter: "except", each: left.map(\.text))
             ).json()
-            isCut = changes.count + page[all: "transactions"].count > limit
+            let isCut = changes.count + page[all: "transactions"].count > limit
             changes += page[all: "transactions"].prefix(limit - changes.count)
             cursor = page["next"]?.string
-            beginning = page["beginning"]
-        } while cursor != nil && !isCut
+            if isCut || cursor == nil { return (changes, isCut, page["beginning"]) }
+        }
+    }
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        var changes: [JSONValue] = []
+        var tops: [ZnodePath] = []
+        var isCut = false
+        var beginning: JSONValue?
+        let visit = { (top: ZnodePath) async throws(AviaryError) in
+            let found = try await read(top, client)
+            // The sort is stable, so the changes of one transaction keep their order.
+            changes = (changes + found.changes).sorted { $0[cell: "zxid"] > $1[cell: "zxid"] }
+            isCut = isCut || found.isCut || changes.count > limit
+            (changes, beginning) = (Array(changes.prefix(limit)), found.beginning ?? beginning)
+            tops.append(top)
+        }
+        if scope.scope == .subtree {
+            try await client.visitReadable(at: path.path, visit)
+        } else {
+            try await visit(path.path)
+        }
         defer {
             // With a limit of one, the caller wants only the newest change.
             if isCut, limit > 1 { printNotice(WriteSummary.notice(ofCutHistory: changes)) }
@@ -80,7 +105,7 @@ struct HistoryCommand: ClientCommand {
             return
         }
         if diff {
-            try await showValues(of: changes, client)
+            try await showValues(of: changes, below: tops, client)
             if isCut {
                 output(line: "(There are more changes than these \(limit). --limit shows more.)")
             }
@@ -100,7 +125,9 @@ struct HistoryCommand: ClientCommand {
         output(table: [["ZXID", "TIME", "CHANGE", "VERSION", "PATH"] + optional] + rows)
     }
 
-    private func showValues(of changes: [JSONValue], _ client: EnsembleClient)
+    private func showValues(
+        of changes: [JSONValue], below tops: [ZnodePath], _ client: EnsembleClient
+    )
         async throws(AviaryError)
     {
         var rest = changes[...]
@@ -114,7 +141,7 @@ struct HistoryCommand: ClientCommand {
             ]
             output(line: heading.compactMap(\.self).joined(separator: "  "))
             var past = PastTransaction(
-                newestFirst: Array(listed), events: try await events(of: zxid, client))
+                newestFirst: Array(listed), events: try await events(of: zxid, below: tops, client))
             for folder in past.foldersWithUnknownNotes {
                 let after = try await znode(folder, at: zxid, client)
                 let isUnchanged = after?["stat"]?["mzxid"]?.string.map { $0 != "\(zxid)" } ?? false
@@ -140,15 +167,17 @@ struct HistoryCommand: ClientCommand {
         }
     }
 
-    private func events(of zxid: Zxid, _ client: EnsembleClient) async throws(AviaryError)
+    private func events(of zxid: Zxid, below tops: [ZnodePath], _ client: EnsembleClient)
+        async throws(AviaryError)
         -> [JSONValue]
     {
         let request = Request(
             .GET, "/v1/events", nil,
             [
-                "path": "\(path.path)", "scope": scope.scope.rawValue, "since": "\(zxid.previous)",
-                "limit": "1", "include": "value,previous",
-            ])
+                "scope": scope.scope.rawValue, "since": "\(zxid.previous)", "limit": "1",
+                "include": "value,previous",
+            ]
+        ).with(parameter: "path", each: tops.map { "\($0)" })
         return try await client.send(request).json()[all: "events"].filter {
             $0[cell: "zxid"] == "\(zxid)"
         }

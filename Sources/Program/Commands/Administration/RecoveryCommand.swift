@@ -217,7 +217,9 @@ struct RecoveryCommand: AdministrativeCommand {
             }
             // Only the preview lists the conflicts.
             if asJSON, !dryRun { output(json: difference) }
-            defer { warn(ofUse: difference, advice: "A rescued job may have been done already.") }
+            if case let keys = KeysInUse(in: difference), !keys.isEmpty {
+                printNotice("warning: \(keys.text)\nA rescued job may have been done already.")
+            }
             return show(difference: difference, changesACLs: false, isQuiet: asJSON)
         }
         let done = try await change.confirmAndApply(

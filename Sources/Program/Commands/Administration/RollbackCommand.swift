@@ -10,8 +10,8 @@ struct RollbackCommand: WritingCommand {
         commandName: "rollback",
         abstract: "Bring a subtree back to an earlier state (owners).",
         discussion: """
-            Shows what would change, and asks. With --yes, it refuses to rewind a counter or a \
-            queue below the path. If znodes change while you read, it offers to leave them out. A \
+            Shows what would change, and asks. With --yes, it needs --force to rewind the state of a \
+            program, such as a counter or a queue, and to delete anything if the path is /. If znodes change while you read, it offers to leave them out. A \
             rollback is an ordinary write, so another rollback can undo it. Ephemeral znodes are \
             left as they are.
 
@@ -30,6 +30,7 @@ struct RollbackCommand: WritingCommand {
     var except: [WrittenPath] = []
     @Flag(help: "Only show what would change.") var dryRun = false
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+    @OptionGroup var forcing: ForceOptions
     @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
@@ -141,14 +142,9 @@ struct RollbackCommand: WritingCommand {
                 "nothing was changed, because --except \(Self.list(unknown)) may be mistyped. Correct it, or leave out --yes"
             )
         }
-        let used = preview[all: "inUse"].compactMap { $0["path"]?.string }.filter {
-            $0 != path.text
-        }
-        guard !used.isEmpty else { return }
-        throw AviaryError(
-            .conflict, code: .inUse,
-            "nothing was changed, because \(shortList(used.map { oneLine(Array($0.utf8)) })) may be in use. Leave them out with --except, name one as the path, or leave out --yes"
-        )
+        try forcing.checkUnattended(
+            preview, at: path.path, deletions: Int(preview["counts"]?["delete"]?.integer ?? 0),
+            remedy: KeysInUse.exceptRemedy)
     }
 
     private func unknownExceptions(in preview: JSONValue) -> [ZnodePath] {
@@ -201,7 +197,7 @@ struct RollbackCommand: WritingCommand {
             let isForPerson = !asJSON && isatty(STDOUT_FILENO) == 1
             let values = isForPerson ? await RollbackValues(of: preview, client) : RollbackValues()
             defer {
-                warn(ofUse: preview, advice: "--except leaves a path out.")
+                if !yes || dryRun || forcing.force { warn(ofUse: preview) }
                 warnOfTypingErrors(in: preview)
             }
             return show(

@@ -52,25 +52,10 @@ func show(
     return changesAnything
 }
 
-/// Warns of what looks in use, by the answer to a rollback, to an import or to a dry run of them.
-func warn(ofUse answer: JSONValue, advice: String) {
-    let signs = answer[all: "inUse"]
-    guard !signs.isEmpty else { return }
-    let named = signs.map { sign in
-        let count =
-            sign["writes"] == nil
-            ? "\(sign[cell: "sequentialChildren"]) sequential children"
-            : "\(sign[cell: "writes"]) writes"
-        return "\(sign[cell: "path"]) (\(count))"
-    }
-    printNotice("warning: \(rewindingText(of: named)) \(advice)")
-}
-
-func rewindingText(of paths: [String]) -> String {
-    """
-    programs seem to be using \(shortList(paths)). An earlier state makes a counter go back, and a queue \
-    repeat or lose jobs.
-    """
+/// Warns of the keys in use, by the dry run of a rollback or an import.
+func warn(ofUse preview: JSONValue) {
+    let keys = KeysInUse(in: preview)
+    if !keys.isEmpty { printNotice("warning: \(keys.text)\n--except leaves a path out.") }
 }
 
 func show(change: JSONValue, asJSON: Bool) {
@@ -131,8 +116,8 @@ struct ImportCommand: WritingCommand {
         commandName: "import",
         abstract: "Write an export or a snapshot into a subtree (owners).",
         discussion: """
-            If it would rewind a counter or a queue below the path, it asks first, and a script gets \
-            the exit status 65. Leave those out with --except, or name them as the path.
+            If it would rewind the state of a program, such as a counter or a queue, it asks first, and a \
+            script gets the exit status 65. Leave those out with --except, or add --force.
 
               aviary import /app app.ndjson --dry-run
               aviary import /app/config config.ndjson --on-conflict replace --prune
@@ -162,6 +147,7 @@ struct ImportCommand: WritingCommand {
     var acl: OpenACL?
     @Flag(help: "Create the missing ancestors of the path.") var parents = false
     @Flag(help: "Only show what would change.") var dryRun = false
+    @OptionGroup var forcing: ForceOptions
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup var reason: MessageOptions
@@ -170,12 +156,12 @@ struct ImportCommand: WritingCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let answer: JSONValue
         do {
-            answer = try await send(isConfirmed: false, client)
+            answer = try await send(isConfirmed: forcing.force && !dryRun, client)
         } catch
             where error.knownCode == .inUse && isRegularFile && isatty(STDIN_FILENO) == 1
             && !format.json
         {
-            printNotice(Self.describe(inUse: error))
+            printNotice(Self.keysInUse(error).text)
             try await confirm("the import", in: client, question: "Import anyway?", mayAsk: true)
             answer = try await send(isConfirmed: true, client)
         } catch {
@@ -183,7 +169,7 @@ struct ImportCommand: WritingCommand {
         }
         guard dryRun else { return show(change: answer, asJSON: format.json) }
         if format.json { output(json: answer) } else { show(difference: answer, changesACLs: true) }
-        warn(ofUse: answer, advice: "--except leaves a path out.")
+        warn(ofUse: answer)
     }
 
     /// Whether the source can be sent a second time.
@@ -193,10 +179,9 @@ struct ImportCommand: WritingCommand {
             && [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
     }
 
-    private static func describe(inUse refusal: AviaryError) -> String {
+    private static func keysInUse(_ refusal: AviaryError) -> KeysInUse {
         // The body of a refusal with a code has been parsed before.
-        let paths = (try? refusal.response?.json())?[all: "paths"].compactMap(\.string) ?? []
-        return rewindingText(of: paths.map { oneLine(Array($0.utf8)) })
+        KeysInUse(in: (try? refusal.response?.json()) ?? .null)
     }
 
     private func send(isConfirmed: Bool, _ client: EnsembleClient) async throws(AviaryError)
@@ -225,11 +210,7 @@ struct ImportCommand: WritingCommand {
 
     private func explained(_ error: AviaryError) -> AviaryError {
         switch error.knownCode {
-        case .inUse:
-            AviaryError(
-                .conflict, code: error.code,
-                "nothing was changed: \(Self.describe(inUse: error)) Leave them out with --except, name one as the path, or confirm it at a terminal",
-                outcome: error.outcome)
+        case .inUse: Self.keysInUse(error).refusal(remedy: KeysInUse.exceptRemedy)
         default: advice(for: error).map(error.adding) ?? error.advisingExcept(below: path.path)
         }
     }

@@ -53,8 +53,8 @@ struct LocksCommand: ClientCommand {
 
     private func tops(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {
         if let path { return [path.path] }
-        let granted = try await client.send(Request(.GET, "/v1/whoami")).json()[all: "subtrees"]
-        return granted.isEmpty ? [.root] : granted.map { ZnodePath($0[cell: "path"]) }
+        let own = try await client.ownSubtrees()
+        return own.isEmpty ? [.root] : own
     }
 
     private func findLocks(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {

@@ -31,20 +31,11 @@ struct FindCommand: ClientCommand {
     var canAddLocal: Bool { !local }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        var hasFound = false
-        let hidden = try await client.search(path.path, name: name, value: value, isLocal: local) {
-            found, key in
-            hasFound = true
-            if format.json {
-                output(
-                    JSONWriter.line { json in
-                        json.member("path", found)
-                        json.member("key", ifPresent: key)
-                    })
-            } else if let key, isatty(STDOUT_FILENO) == 1 {
-                output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
-            } else {
-                output(line: found)
+        var (hasFound, hidden): (Bool, Int64) = (false, 0)
+        try await client.visitReadable(at: path.path) { top throws(AviaryError) in
+            hidden += try await client.search(top, name: name, value: value, isLocal: local) {
+                hasFound = true
+                show($0, key: $1)
             }
         }
         if !hasFound, value == nil, !name.contains("*") {
@@ -53,6 +44,20 @@ struct FindCommand: ClientCommand {
         }
         if value == nil { return warn(hidden: hidden) }
         if hidden > 0 { printNotice("ACLs hide the values or children of \(hidden) of the znodes") }
+    }
+
+    private func show(_ found: String, key: String?) {
+        if format.json {
+            output(
+                JSONWriter.line { json in
+                    json.member("path", found)
+                    json.member("key", ifPresent: key)
+                })
+        } else if let key, isatty(STDOUT_FILENO) == 1 {
+            output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
+        } else {
+            output(line: found)
+        }
     }
 }
 

@@ -144,6 +144,14 @@ struct TreeCommand: ClientCommand {
     var canAddLocal: Bool { freshness.needsQuorum }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        try await client.visitReadable(at: path.path) { top throws(AviaryError) in
+            var command = self
+            command.path = PathArgument(path: top)
+            try await command.show(client)
+        }
+    }
+
+    private func show(_ client: EnsembleClient) async throws(AviaryError) {
         let first = try await client.send(freshness.read("/v1/znodes", path.path))
         // Any state from this one on has all earlier writes, so the leader is asked only once.
         let (top, zxid) = (try first.json(), freshness.needsQuorum ? first.zxid : nil)

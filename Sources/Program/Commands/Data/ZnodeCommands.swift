@@ -78,6 +78,14 @@ let valueHelp: ArgumentHelp = "The value; - for standard input, or @FILE."
 extension Request {
     /// Makes a write fail if the `aviary lock` that has started this process has lost its lock.
     func fenced() -> Request { with(header: "Aviary-Fence", environment("AVIARY_FENCE")) }
+
+    /// Says that a person makes this write, so that no deployment takes it back unseen.
+    func byHand() -> Request { with(header: "Aviary-Purpose", "edit") }
+
+    /// A command with a condition or a fence is probably a step of a program.
+    func byHand(unless hasCondition: Bool) -> Request {
+        hasCondition || environment("AVIARY_FENCE") != nil ? self : byHand()
+    }
 }
 
 extension Answer {
@@ -127,7 +135,8 @@ struct CreateCommand: WritingCommand {
             ])
         let body = try readInput(value ?? "")
         let created = try await client.send(
-            request.with(value: body, acl: acl.entries).fenced().once()
+            request.with(value: body, acl: acl.entries).fenced()
+                .byHand(unless: sequential || ttl != nil || container).once()
         )
         .receipt(sequential ? nil : path.path)
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
@@ -160,7 +169,7 @@ struct RemoveCommand: WritingCommand {
                 "recursive": recursive ? "true" : nil, "atomic": size.inSteps ? "false" : nil,
                 "version": ifVersion.map(String.init),
             ]
-        ).fenced()
+        ).fenced().byHand(unless: ifVersion != nil)
         let count =
             recursive && !format.json && isatty(STDOUT_FILENO) == 1 ? await count(client) : nil
         let isTopOfProtection = await client.aclIfReadable(of: path.path, isLocal: true)?.contains {

@@ -19,7 +19,7 @@ struct DocumentEdit {
             difference.deletes && difference.storesNull
             ? try await tryReplacement(client) : try await tryPatch(client)
         let tag = try ConfirmedChange.Approval.plan.tag(of: preview)
-        return (preview, request.with(header: "If-Match", tag).fenced().once())
+        return (preview, request.with(header: "If-Match", tag).fenced().byHand().once())
     }
 
     private func tryPatch(_ client: EnsembleClient) async throws(AviaryError) -> (Request, Answer) {

@@ -102,7 +102,8 @@ struct EditCommand: WritingCommand {
             let version = present["stat"]?["version"]?.integer, present.znodeValue ?? [] == old
         else { throw .editConflict(of: ["\(path.path)"]) }
         let write = ValueWrite(
-            path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype)
+            path: path.path, ifVersion: Int32(truncatingIfNeeded: version), mayRetype: retype,
+            isFromEditor: true)
         let done = try await write.send(new, client)
         let row = JSONWriter.object { json in
             json.member("op", "set")

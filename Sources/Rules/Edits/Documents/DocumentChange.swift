@@ -25,6 +25,8 @@ package struct DocumentChange: Sendable {
     /// Gives the tag of the present document. Its writer has usually just read it, so a cache has it.
     var render: @Sendable (RenderingCache.Key, DataTree) -> RenderedDocument?
     let openDocuments: OpenDocuments
+    /// What the request's headers show.
+    package var statedPurpose: Purpose?
 
     package init(
         path: ZnodePath, document: Document, merges: Bool, acl: [ACL]? = nil,
@@ -65,6 +67,21 @@ package struct DocumentChange: Sendable {
         return tags.allSatisfy { $0.documentView == .text }
     }
 
+    /// The purpose, unless the write creates its top.
+    package var purpose: Purpose { statedPurpose ?? (comparesState ? .program : .edit) }
+
+    /// Whether the client has decided for this write whoever has written its keys. Pipelines send
+    /// `If-Match: *` in order to prune, so that is no decision for a deployment.
+    private var overridesUse: Bool {
+        statedPurpose == .apply ? ifMatch != nil && ifMatch != .any : ifMatch != nil
+    }
+
+    /// A patch names its keys, so only a deployment's can take anything back unseen.
+    private var overwrite: Overwrite? {
+        if statedPurpose == .apply { return .deployment }
+        return merges || purpose == .program || overridesUse && !isDryRun ? nil : .replacement
+    }
+
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
         let hasReadParts = try checkCondition(basis)
         let planner = try DocumentPlanner(self, basis)
@@ -84,6 +101,14 @@ package struct DocumentChange: Sendable {
         try edit.finish(
             within: comparesState ? path : planner.top,
             guardsAll: comparesState || !merges && !basis.progress.prefersSingleGuards)
+        if statedPurpose == nil, !comparesState, basis.tree.find(path) == nil {
+            edit.purpose = .apply
+        }
+        edit.lastWriters = overwrite.map { overwrite in
+            LastWriters(
+                of: overridesUse && !isDryRun ? [] : edit.operations, at: path, as: overwrite,
+                agreeingWith: planner.named, basis)
+        }
         if isDryRun {
             edit.tag = (edit.keptParts.isEmpty ? readableTag(basis) : nil) ?? edit.planTag
         } else if !merges, ifMatch == nil, let first = edit.deletions.first {

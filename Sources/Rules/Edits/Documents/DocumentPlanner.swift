@@ -16,6 +16,8 @@ struct DocumentPlanner {
     private(set) var edit: Edit
     /// The deepest znode that contains all changes.
     private(set) var top: ZnodePath
+    /// For a deployment: the existing znodes that its document has.
+    private(set) var named: [ZnodeID] = []
     private let change: DocumentChange
     private let hasRoomForNote: Bool
     private var access: ReadAccess
@@ -39,6 +41,7 @@ struct DocumentPlanner {
         var part: Document? = change.document
         // A patch reads nothing of the folders that only lead to its members.
         while let only = part.flatMap({ passThroughChild(through: $0) }) {
+            if let folder = tree.find(top) { addNamed(folder) }
             top = try path(of: only.name, in: top)
             part = only.content
         }
@@ -146,12 +149,17 @@ struct DocumentPlanner {
 
     // MARK: Existing znodes
 
+    private mutating func addNamed(_ znode: ZnodeID) {
+        if change.statedPurpose == .apply { named.append(znode) }
+    }
+
     /// `noted` is the znode's type in its parent's note.
     private mutating func reconcile(
         _ znode: ZnodeID, at path: ZnodePath, to wanted: Document?,
         noted: DocumentNote.LeafType? = nil
     ) throws(Problem) -> ZnodeShape {
         guard let wanted else { return try remove(znode) }
+        addNamed(znode)
         let (stat, old, place) = (
             try readableStat(znode), tree.note(of: znode), edit.operations.count
         )
@@ -379,7 +387,9 @@ struct DocumentPlanner {
 
     private mutating func createTop() throws(Problem) -> ZnodeShape {
         let missing = try edit.basis.missingAncestors(of: top)
-        guard missing.allSatisfy({ edit.basis.credentials.role(at: $0) >= .write }),
+        // A client that may only read gets here in a dry run.
+        let needed = min(.write, edit.basis.credentials.role(at: top))
+        guard missing.allSatisfy({ edit.basis.credentials.role(at: $0) >= needed }),
             let above = (missing.first ?? top).parent.flatMap(tree.find)
         else {
             throw Problem(

@@ -26,6 +26,13 @@ package struct Edit: PlannedChange {
     package internal(set) var sourceZxid: Zxid?
     /// See `SequenceCounters.pairs`.
     var counterPairs: [ZnodePath: [Operation]] = [:]
+    /// Replaces the purpose of the request.
+    var purpose: Purpose?
+    /// What to ask the history before this write; nil if it can take nothing back unseen.
+    package internal(set) var lastWriters: LastWriters?
+    package var inUse: [KeyInUse] = []
+    /// Members have different histories, so these writes are no part of the plan's tag.
+    package internal(set) var adoptions: [Operation] = []
     /// The `ETag` of the preview.
     package var tag: EntityTag?
     /// Whether a guard of the whole subtree lets other clients write ephemerals.
@@ -181,11 +188,15 @@ package struct Edit: PlannedChange {
             }
             return step
         }
-        return .transaction(noteGuards + guards + steps.adding(counterPairs))
+        return .transaction(
+            noteGuards + guards + steps.adding(counterPairs) + adoptions.map { TransactionStep($0) }
+        )
     }
 
     package func write(at step: Int) -> PlannedWrite? {
-        step == 0 ? PlannedWrite(write: write, spared: sparesEphemerals ? [] : nil) : nil
+        step == 0
+            ? PlannedWrite(write: write, spared: sparesEphemerals ? [] : nil, purpose: purpose)
+            : nil
     }
 
     /// A hash of the changes, and of the versions that they replace. Empty new znodes are left out,
@@ -232,6 +243,8 @@ package struct Edit: PlannedChange {
         json.member("kept", kept + keptParts)
         if !keptParts.isEmpty { json.member("keptProtected", keptParts) }
         if !skipped.isEmpty { json.member("skipped", skipped) }
+        if !inUse.isEmpty { json.member("inUse", inUse) }
+        if !adoptions.isEmpty { json.member("adopts", adoptions.count) }
         if tag != nil { json.member("plan", planTag) }
     }
 

@@ -116,11 +116,15 @@ package struct PlannedWrite: PlannedChange {
     package var isPartial: Bool = false
     /// If not nil, the guard of a subtree is about neither ephemerals nor these subtrees.
     package var spared: [ZnodePath]?
+    /// Replaces the purpose of the request.
+    var purpose: Purpose?
     /// For a write of a preparation: a hash of the rest of its plan, so that an approval can outlast it.
     package var prepares: EntityTag?
 
     /// What the leader must know about this write, besides the client's identities.
-    package var identities: [Identity] { spared.map(Identity.sparing) ?? [] }
+    package var identities: [Identity] {
+        (spared.map(Identity.sparing) ?? []) + (purpose.map { [Identity(purpose: $0)] } ?? [])
+    }
 
     /// Gives a change without differences a zxid of its own.
     package static let empty = PlannedWrite([])

@@ -39,9 +39,7 @@ package struct TreeChange: Sendable {
     package var openACLs: OpenACLRule? = .keep
     /// For a rollback: the paths that other ACLs than those of `target` guard.
     package var pastACLs: [ZnodePath: PastACLs] = [:]
-    /// For an import: the time, in milliseconds since 1970; see `SignOfUse`.
-    package var now: Int64?
-    /// Whether nobody has seen a preview, or has decided for the change in another way.
+    /// Whether the client has neither approved a preview, nor decided for the change in another way.
     package var isUnattended: Bool = false
     package var counters: SequenceCounters = SequenceCounters()
 
@@ -133,8 +131,6 @@ package struct TreeChange: Sendable {
                 .badRequest, "This path to leave out exists neither now nor in the file.",
                 path: unknown)
         }
-        let used = plan.signsOfUse.map(\.path).filter { $0 != path }
-        if let first = used.first { throw Problem(.inUse, path: first, members: ["paths": used]) }
     }
 
     private static let missingInSnapshot: String = """

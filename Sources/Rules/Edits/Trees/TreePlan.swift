@@ -24,6 +24,9 @@ package struct TreePlan: PlannedChange {
     /// Whether all steps fit into one transaction, with their guards.
     private(set) var fits: Bool = false
     let change: TreeChange
+    /// What to ask the history before this change; nil if the client has decided for it.
+    package private(set) var lastWriters: LastWriters?
+    package var inUse: [KeyInUse] = []
     /// See `SequenceCounters.pairs`.
     private var counterPairs: [ZnodePath: [Operation]] = [:]
     /// The guards of the compared znodes that no step writes. Nil if the one transaction guards the
@@ -72,6 +75,9 @@ package struct TreePlan: PlannedChange {
         counterPairs = try counters.pairs(
             for: operations, in: basis.tree, except: change.rules.except
         ) { change.target.stat(of: $0)?.isOfEmptyText == true }
+        if change.isDryRun || change.isUnattended && !basis.progress.hasBegun {
+            lastWriters = LastWriters(of: operations, at: change.path, as: .restoration, basis)
+        }
         fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all().write)
         guard fits, isAtomic, basis.progress.collisions > 0 else { return }
         if !change.rules.prunes, !difference.change.contains(where: \.isRecreated) {

@@ -50,6 +50,7 @@ package struct TreePreview {
         }
         json.member("truncated", lists.contains { $0.count > $0.rows.count })
         plan.writeRemarks(to: &json)
+        if !plan.inUse.isEmpty { json.member("inUse", plan.inUse) }
         var notes = plan.noted.notes
         for list in lists {
             let isChange = "\(list.name)" == "change"
@@ -114,24 +115,10 @@ extension TreePlan {
         }
     }
 
-    var signsOfUse: [SignOfUse] {
-        SignOfUse.all(in: difference, since: change.moment, now: change.now)
-    }
-
-    /// Writes what both a dry run and the change itself report: the paths that are left out, and
-    /// those that look in use.
+    /// Writes what both a dry run and the change itself report: the paths that are left out.
     package func writeRemarks(to json: inout JSONWriter) {
         if !change.rules.except.isEmpty { json.member("except", change.rules.except) }
         let unknown = unknownExceptions
         if !unknown.isEmpty { json.member("exceptNotFound", unknown) }
-        let signs = signsOfUse
-        if signs.isEmpty { return }
-        json.objects("inUse", elements: signs) { json, sign in
-            json.member("path", sign.path)
-            switch sign.kind {
-            case .sequentialChildren: json.member("sequentialChildren", sign.count)
-            case .writes: json.member("writes", sign.count)
-            }
-        }
     }
 }

@@ -232,25 +232,6 @@ import ZnodeTree
                 == (isApproved ? #"{"beat":2\#(isAtomic ? #","job":1"# : "")}"# : #"{"beat":0}"#))
     }
 
-    @Test func `counters and queues look in use, and edited keys do not`() {
-        var race = Race([.document(Self.start)])
-        for number in 0..<20 { race.run(.set("/app/config/b", "\(number)")) }
-        let good = race.tree
-        for number in 0..<12 { race.run(.set("/app/beat", "\(number)")) }
-        for writer in [
-            Writer.set("/app/config/b", "x"), .remove("/app/jobs/job-0000000001"),
-            .set("/app/jobs/job-0000000002", "y"),
-        ] { race.run(writer) }
-        let difference = TreeDifference(from: race.tree, to: good, at: "/app", .init())
-        for moment in [good.lastApplied, nil] {
-            #expect(
-                SignOfUse.all(in: difference, since: moment) == [
-                    SignOfUse(path: "/app/beat", kind: .writes, count: 12),
-                    SignOfUse(path: "/app/jobs", kind: .sequentialChildren, count: 2),
-                ])
-        }
-    }
-
     // MARK: Undo
 
     @Test(arguments: [false, true])

@@ -57,7 +57,22 @@ struct SourceOptions: ParsableArguments {
                     "prune": prune ? nil : "false",
                 ]
             )
-            .with(body: body)
+            .with(body: body).with(header: "Aviary-Purpose", "deploy")
+        }
+    }
+
+    /// A subtree is no source: it would carry the other environment's hosts, and drop its ACLs.
+    func refuseSubtreeAsSource(_ client: EnsembleClient) async throws(AviaryError) {
+        for name in source where name.hasPrefix("/") && access(name, F_OK) != 0 {
+            guard case let other = ZnodePath(name), other.isValid,
+                try await client.znode(at: other)?["stat"] != nil
+            else { continue }
+            throw AviaryError(
+                .usage,
+                """
+                \(other) is a subtree, and no file. To promote it with this environment's own values:
+                  aviary get \(name.quotedForShell) -r --format yaml | aviary apply \(path.text.quotedForShell) - OVERRIDES.yaml --format yaml
+                """)
         }
     }
 
@@ -113,10 +128,10 @@ struct DiffCommand: ClientCommand {
         abstract: "Show what `apply` would change, or how two subtrees differ.",
         discussion: """
             The exit status is 1 if anything differs. Znodes that the source does not have count only \
-            with --prune. This needs the same rights as `apply`.
+            with --prune. This needs only the right to read.
 
             A source that begins with a slash, and is no file or folder here, is a second subtree. \
-            Then all differences count, and reading is enough. If only the parts that you may not read \
+            Then all differences count. If only the parts that you may not read \
             can differ, the exit status is 77.
 
               aviary diff /app app.yaml --prune
@@ -186,7 +201,9 @@ struct ApplyCommand: WritingCommand {
         discussion: """
             Shows what differs, and asks. If other clients change that difference in between, it shows \
             what is new, and asks again. With --yes, nothing is written then, and the exit status is \
-            65. The same holds for a change of a key's type, unless you add --retype. Without --prune, no \
+            65. The same holds for a change of a key's type, unless you add --retype. It also holds if \
+            this would take back a change by hand or the state of a program, or delete anything at the \
+            path /, unless you add --force. Without --prune, no \
             znode is deleted. A protected part that the source lacks always stays.
 
               aviary apply /app app.yaml
@@ -197,6 +214,7 @@ struct ApplyCommand: WritingCommand {
     @OptionGroup var source: SourceOptions
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
     @Flag(help: "With --yes: allow keys to change their types.") var retype: Bool = false
+    @OptionGroup var forcing: ForceOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -206,32 +224,26 @@ struct ApplyCommand: WritingCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        try await source.refuseSubtreeAsSource(client)
         var change = try await source.makeChange(client, approval: .plan)
-        change.check = {
-            [isAllowed = retype, yes, options = source.preview, top = source.path.path] answer
-                async throws(AviaryError) in
-            let preview = Preview(answer: answer, options: options)
-            let used = try await (preview.emptiedQueues + preview.rewoundCounters(client)).filter {
-                $0 != top
-            }
-            if !used.isEmpty {
-                let text = rewindingText(of: used.map { oneLine($0.bytes) })
-                guard !yes else {
-                    throw AviaryError(
-                        .conflict, code: .inUse,
-                        "nothing was changed: \(text) Use a narrower path and source, or leave out --yes"
-                    )
-                }
-                printNotice(text)
+        change.check = { [self] answer async throws(AviaryError) in
+            let preview = Preview(answer: answer, options: source.preview)
+            if yes {
+                try forcing.checkUnattended(
+                    answer, at: source.path.path, deletions: preview.deletions.count,
+                    remedy:
+                        "Bring those changes into the source, or remove the keys of programs from it."
+                )
             }
             let keys = preview.retypedKeys
-            if isAllowed || keys.isEmpty { return }
+            if retype || keys.isEmpty { return }
             guard yes else { return printNotice("this changes the type of \(shortList(keys))") }
             throw AviaryError(
                 .conflict,
                 "nothing was changed, because this would change the type of \(shortList(keys)). Correct the source, or add --retype"
             )
         }
+        change.isNeededAnyway = { $0["adopts"] != nil }
         let done = try await change.confirmAndApply(
             .init(isAgreed: yes, asJSON: format.json), client)
         if let done { show(edit: done, asJSON: format.json) }

@@ -18,29 +18,6 @@ struct Preview {
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
-    /// The folders that lose sequential children.
-    var emptiedQueues: [ZnodePath] {
-        let paths = deletions.map { ZnodePath($0["path"]?.string ?? "/") }
-        return Set(paths.filter { $0.sequenceNumber != nil }.compactMap(\.parent)).sorted()
-    }
-
-    /// See `CounterSign`. A preview has no stats, so they are read.
-    func rewoundCounters(_ client: EnsembleClient) async throws(AviaryError) -> [ZnodePath] {
-        let rows = answer[all: "results"].filter { row in
-            CounterSign.goesBack(
-                from: Self.value(row["old"], nil), to: row["new"].map { Self.value($0, nil) })
-        }
-        let paths = rows.prefix(10_000).map { ZnodePath($0["path"]?.string ?? "/") }
-        if paths.isEmpty { return [] }
-        let now = Int64(Date().timeIntervalSince1970 * 1_000)
-        return try await zip(paths, client.read(several: paths)[all: "results"]).filter {
-            _, znode in
-            CounterSign.isBusy(
-                writes: Int(znode["stat"]?["version"]?.integer ?? 0),
-                ageMs: now - (znode["stat"]?["ctime"]?.integer ?? 0))
-        }.map(\.0)
-    }
-
     /// The keys whose types change, each with both types. An empty value, `{}` and `null` may become
     /// anything, and anything may become `{}` or `null`. A blank for a number often comes from a variable
     /// that is not set.
@@ -87,7 +64,8 @@ struct Preview {
     func show() {
         Self.show(
             answer[all: "results"], namesOnly: options.namesOnly,
-            showProtected: options.showProtected, acl: "its earlier ACL")
+            showProtected: options.showProtected, acl: "its earlier ACL",
+            inUse: KeysInUse(in: answer))
         for path in answer[all: "kept"] {
             let reason = answer[all: "keptProtected"].contains(path) ? "protected" : "ephemeral"
             printNotice("\(path.string ?? "") is \(reason), so it stays")
@@ -104,7 +82,10 @@ struct Preview {
     }
 
     /// Prints the rows of one transaction. `acl` describes a change of an ACL.
-    static func show(_ results: [JSONValue], namesOnly: Bool, showProtected: Bool, acl: String) {
+    static func show(
+        _ results: [JSONValue], namesOnly: Bool, showProtected: Bool, acl: String,
+        inUse: KeysInUse? = nil
+    ) {
         let notes = Dictionary(results.flatMap { $0[all: "notes"] }.map { ($0[cell: "path"], $0) })
         { $1 }
         let changed = Set(results.map { $0[cell: "path"] })
@@ -131,8 +112,13 @@ struct Preview {
             case "create":
                 output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)) + remark)
             case "delete": output(line: "- " + path + (old.isEmpty ? "" : " = " + oneLine(old)))
+            case "set" where old == new && remark.isEmpty && change["types"] == nil:
+                output(line: "~ \(path): the same value again")
             case "acl": output(line: "~ \(path): \(acl)")
             default: Self.show(path, from: old, to: new, mark: change.typeChange + remark)
+            }
+            if let writer = inUse?.remark(on: ZnodePath(change["path"]?.string ?? "/")) {
+                output(line: "    " + writer)
             }
             for entry in change[all: "notes"] where !changed.contains(entry[cell: "path"]) {
                 let names: [Substring?: String] = [
@@ -169,13 +155,11 @@ struct Preview {
         return Array(YAMLWriter().text(of: Document(text, kind: .literal)).utf8)
     }
 
-    /// Of a value with several lines, only those between the first and the last difference.
+    /// Of a value with several lines, only those that differ.
     private static func showLines(_ path: String, from old: [UInt8], to new: [UInt8], mark: String)
     {
-        var (before, after) = (
-            old.split(separator: 0x0A, omittingEmptySubsequences: false)[...],
-            new.split(separator: 0x0A, omittingEmptySubsequences: false)[...]
-        )
+        let before = old.split(separator: 0x0A, omittingEmptySubsequences: false)
+        let after = new.split(separator: 0x0A, omittingEmptySubsequences: false)
         guard before.count > 2 || after.count > 2 else {
             let texts = [old, new].map {
                 $0.isEmpty || $0.first == 0x20 || $0.last == 0x20
@@ -183,15 +167,23 @@ struct Preview {
             }
             return output(line: "~ \(path): \(texts[0]) -> \(texts[1])\(mark)")
         }
-        while !before.isEmpty, before.first == after.first {
-            (before, after) = (before.dropFirst(), after.dropFirst())
+        let difference = LineDifference(from: before, to: after)
+        if difference.hunks.isEmpty { output(line: "~ \(path)\(mark)") }
+        for (index, hunk) in difference.hunks.enumerated() {
+            let start = "from line \(hunk.removed.lowerBound + 1):"
+            output(line: index == 0 ? "~ \(path)\(mark), \(start)" : "  \(start)")
+            for (sign, lines) in [("-", before[hunk.removed]), ("+", after[hunk.inserted])] {
+                for line in lines {
+                    output(line: "    \(sign) " + oneLine(Array(line), keeping: "\t\\"))
+                }
+            }
         }
-        while !before.isEmpty, before.last == after.last {
-            (before, after) = (before.dropLast(), after.dropLast())
+        if difference.isCoarse {
+            output(
+                line:
+                    "  (Too many lines differ to compare them, so this block is shown as replaced.)"
+            )
         }
-        output(line: "~ \(path)\(mark), from line \(before.startIndex + 1):")
-        for line in before { output(line: "    - " + oneLine(Array(line), keeping: "\t\\")) }
-        for line in after { output(line: "    + " + oneLine(Array(line), keeping: "\t\\")) }
     }
 
     private static func type(_ entry: JSONValue?) -> Substring? {
