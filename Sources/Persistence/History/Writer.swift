@@ -7,10 +7,21 @@ package import ZnodeTree
 package enum Writer: String, Sendable {
     case deployment, hand, program
 
-    /// What a znode itself tells, if no purpose is known: ten digits at the end of a name mean a job.
-    package init?(guessedFrom path: ZnodePath, mode: ZnodeMode) {
-        guard mode.isPassing || path.sequenceNumber != nil else { return nil }
+    /// What a znode itself tells, if no purpose is known.
+    package init?(guessedFrom path: ZnodePath, mode: ZnodeMode, in tree: DataTree) {
+        guard mode.isPassing || tree.looksLikeJob(path) else { return nil }
         self = .program
+    }
+}
+
+extension DataTree {
+    /// Whether the name ends with a sequence number that its folder has used. Other names can end with
+    /// ten digits too, such as a phone number.
+    package func looksLikeJob(_ path: ZnodePath) -> Bool {
+        guard let number = path.sequenceNumber, let folder = path.parent.flatMap(stat) else {
+            return false
+        }
+        return number < folder.sequenceCounter
     }
 }
 
@@ -26,13 +37,13 @@ extension ZnodeMode {
 
 extension HistoricTransaction {
     /// Nil if the history does not know.
-    package func writer(of path: ZnodePath, mode: ZnodeMode) -> Writer? {
+    package func writer(of path: ZnodePath, mode: ZnodeMode, in tree: DataTree) -> Writer? {
         if mode.isPassing || operation == .deleteContainer { return .program }
         return switch purpose {
         case .apply, .copy: .deployment
         case .program: .program
         case .edit, .undo, .rollback, .import, .move: .hand
-        case nil: Writer(guessedFrom: path, mode: mode) ?? (knowsPurpose ? .hand : nil)
+        case nil: Writer(guessedFrom: path, mode: mode, in: tree) ?? (knowsPurpose ? .hand : nil)
         }
     }
 }

@@ -89,7 +89,7 @@ def test_a_rollback_leaves_out_what_is_ticked(enter, http):
     page = enter("/app")
     ask_to_roll_back_a_mistake(page, http)
     in_use = page.get_by_role("group", name="In use")
-    for text in (QUEUE, "sequential children", COUNTER, "writes since then"):
+    for text in (QUEUE, COUNTER, "by "):
         expect(in_use).to_contain_text(text)
     examine(page, "busy-rollback")
     for path in (COUNTER, HEARTBEAT, QUEUE, RESULT):

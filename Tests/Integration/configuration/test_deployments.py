@@ -10,6 +10,7 @@ import pytest
 from harness import aviary
 from harness.client import document, znode
 from harness.managed import succeeded
+from harness.single import running as running
 from harness.trees import add_job
 from harness.waiting import eventually
 from kazoo.client import KazooClient
@@ -88,12 +89,12 @@ class Pipeline:
 
 @contextmanager
 def writing(ensemble):
-    """A program counts with conditions, at any member that runs."""
+    """A program adds jobs, at any member that runs."""
     is_done = threading.Event()
 
     def count():
-        while not is_done.wait(0.05):
-            ensemble.attempt("create", "/noise/n-", "x", "--sequential", "--parents")
+        while not is_done.wait(0.2):
+            ensemble.attempt("create", "/noise/n-", "x", "--sequential")
 
     with ThreadPoolExecutor(1) as pool:
         counting = pool.submit(count)
@@ -146,7 +147,7 @@ def test_a_pipeline_with_curl_prunes_safely(http, top):
     assert http.get(document(top)).json == {"a": 2}
 
 
-@pytest.mark.parametrize("purpose", ["deploy", "Edit", "program"])
+@pytest.mark.parametrize("purpose", ["deploy", "edits", "program"])
 def test_other_purposes_are_refused(http, top, purpose):
     http.put(znode(top), "x", Aviary_Purpose=purpose).expect(400)
 
@@ -181,7 +182,8 @@ def test_a_deployment_under_a_lock_is_no_program(cli, http, top):
 
 
 @pytest.mark.parametrize(("version", "writer"), [(0, "program"), (-1, "hand")])
-def test_a_client_of_zookeeper_with_a_version_is_a_program(node, http, top, version, writer):
+def test_a_client_of_zookeeper_with_a_version_is_a_program(running, top, version, writer):
+    node, http, top = running, running.http, top.removeprefix("/teams")
     http.put(document(top), {"next": 1}).expect(200)
     client = KazooClient(f"127.0.0.1:{node.seat.client}")
     client.start()
@@ -222,7 +224,7 @@ def test_commands_above_the_own_subtrees_visit_them(shell, node, root, top):
     for path in (f"{top}/needle", "/shared/needle", "/elsewhere/needle"):
         root.put(znode(path, parents=True), "x").expect(201)
     cli = shell.use([node], "will")
-    for words in (("find", "/", "needle"), ("tree", "/"), ("history", "/", "-r")):
+    for words in (("find", "/", "needle"), ("tree", "/"), ("history", "/")):
         ended = cli.run(*words)
         assert ended.stdout.count("needle") == 2 and "elsewhere" not in ended.stdout, ended.stdout
         assert "/shared" in ended.stderr and "/teams" in ended.stderr
@@ -249,6 +251,59 @@ def test_rights_change_and_the_token_stays(founded):
 def test_a_former_administrator_keeps_no_invitation(founded):
     node = founded[0]
     with node.client(node.run("access", "add", "ann", "admin")) as http:
-        made = http.post("/v1/invitations", {}).expect(201).json["id"]
+        made = http.post("/v1/cluster/invitations", {}).expect(201).json["id"]
     assert made in node.attempt("access", "set", "ann", "read").stderr
-    assert made not in node.get("/v1/invitations").expect(200).text
+    assert made not in node.get("/v1/access").expect(200).text
+
+
+def apply(cli, top, content, *words, status=0):
+    (cli.folder / "a.json").write_text(json.dumps(content))
+    ended = cli.run("apply", top, "a.json", "-y", *words, status=status)
+    return ended.stdout + ended.stderr
+
+
+@pytest.mark.parametrize("name", ["tel-0301234567", "0000000007"])
+def test_ten_digits_are_not_always_a_job(cli, http, top, name):
+    apply(cli, top, {"a": 1})
+    http.put(znode(f"{top}/{name}"), "1").expect(201)
+    assert "Adopted" in apply(cli, top, {"a": 1, name: 1})
+    apply(cli, top, {"a": 1, name: 2})
+
+
+def test_an_emptied_value_is_a_fix_also_after_a_lock(cli, top):
+    apply(cli, top, {"k": "v"})
+    cli.run("set", f"{top}/k", "")
+    cli.run("lock", f"{top}/k", "--", "true")
+    assert f"{top}/k  by olga" in apply(cli, top, {"k": "v"}, "--retype", status=65)
+
+
+def test_a_copy_of_the_dashboard_is_a_fix(http, top):
+    http.put(document(top), {"a": 1}).expect(200)
+    copy = {"from": f"{top}/a", "to": f"{top}/b"}
+    http.post("/v1/copies", copy, Aviary_Purpose="edit").expect(200)
+    deploy(http, top, {"a": 1}).problem(409, "in-use")
+
+
+def test_force_does_not_excuse_a_mistyped_exception(cli, http, top):
+    http.put(document(top), {"next": 1}).expect(200)
+    (cli.folder / "old.ndjson").write_text(cli.run("export", top).stdout)
+    cli.run("set", f"{top}/next", "2", "--if-version", "0")
+    words = ("import", top, "old.ndjson", "--on-conflict", "replace", "--force")
+    cli.run(*words, "--except", f"{top}/nxet", status=64)
+    assert http.get(document(top)).json == {"next": 2}
+    cli.run(*words)
+    assert http.get(document(top)).json == {"next": 1}
+
+
+def test_a_deletion_at_the_root_is_released(running):
+    running.http.patch(document("/"), {"kept": 1, "feature": 1}, **DEPLOY).expect(200)
+    running.http.delete(znode("/feature")).expect(204)
+    running.http.patch(document("/"), {"feature": 1}, **DEPLOY).problem(409, "in-use")
+    for content in ({"kept": 1}, {"feature": 1}):
+        running.http.patch(document("/"), content, **DEPLOY).expect(200)
+
+
+def test_the_first_key_of_an_empty_folder_is_one_row(cli, top):
+    apply(cli, top, {"a": 1, "labels": {}})
+    rows = apply(cli, top, {"a": 1, "labels": {"k": 1}}).splitlines()
+    assert rows[:-1] == [f"+ {top}/labels/k = 1"]

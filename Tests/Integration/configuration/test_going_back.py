@@ -86,7 +86,7 @@ def test_a_queue_that_exists_again_uses_no_number_again(cli, http, top, mode):
     used = 3 * (mode == "container")
     for _ in range(used):
         add_job(http, queue)
-    cli.run("rollback", queue if used else top, "--to", moment, "-y")
+    cli.run("rollback", queue if used else top, "--to", moment, "-y", "--force")
     assert add_job(http, queue) == f"{queue}/j-{max(1, used):010}"
 
 

@@ -55,7 +55,7 @@ def excepting(*paths):
 
 
 def warnings_in(text):
-    return "\n".join(re.findall(r"(?m)^(?:aviary: )?warning:.*", text))
+    return "\n".join(re.findall(r"(?m)^(?:aviary: )?warning:.*(?:\n  .*)*", text))
 
 
 @contextlib.contextmanager

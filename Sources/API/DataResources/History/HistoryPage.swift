@@ -101,15 +101,14 @@ struct HistoryPage: Sendable {
         _ change: Change, of transaction: HistoricTransaction, author: String?, message: String?,
         present: DataTree
     ) {
+        let writer = transaction.writer(of: change.path, mode: change.znode.mode, in: present)
         let json = JSONWriter.object { json in
             json.member("zxid", transaction.zxid)
             json.member("time", transaction.time)
             json.member("session", transaction.session)
             json.member("author", author)
             json.member("message", ifPresent: message)
-            json.member(
-                "by",
-                ifPresent: transaction.writer(of: change.path, mode: change.znode.mode)?.rawValue)
+            json.member("by", ifPresent: writer?.rawValue)
             json.member("operation", "\(transaction.operation)")
             json.member("type", EventKind(change.kind).rawValue)
             json.member("path", change.path)

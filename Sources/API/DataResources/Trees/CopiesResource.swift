@@ -26,7 +26,8 @@ package struct CopiesResource: Sendable {
             isMove: try body.flag("move"), openACLs: rule)
         call.setAuditSubject(
             subtree: copy.destination, movedFrom: copy.isMove ? copy.source : nil, isDryRun: false)
-        return editor.answer(call, for: copy.isMove ? .move : .copy, isDryRun: false) {
+        let purpose: Purpose = copy.isMove ? .move : call.statedPurpose ?? .copy
+        return editor.answer(call, for: purpose, isDryRun: false) {
             basis throws(Problem) in
             try copy.plan(basis, published: call.context.access.publicSubtrees)
         }

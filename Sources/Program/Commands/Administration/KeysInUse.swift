@@ -5,7 +5,10 @@ import Jute
 import Text
 
 struct ForceOptions: ParsableArguments {
-    @Flag(help: "Also take back what people or programs have written, without a question.")
+    @Flag(
+        help:
+            "Let a script take back what people or programs have written, and delete at the path /."
+    )
     var force: Bool = false
 }
 
@@ -17,6 +20,15 @@ struct KeysInUse {
     init(in answer: JSONValue) { entries = answer[all: "inUse"] }
 
     var isEmpty: Bool { entries.isEmpty }
+
+    /// What a pipeline can do to go on.
+    var remedyForDeployment: String {
+        let hasPrograms = entries.contains { $0["by"] == .text("program") }
+        return "Bring those changes into the source."
+            + (hasPrograms
+                ? " Keep the keys of programs out of the source, and out of a subtree that you prune."
+                : "")
+    }
 
     /// Who has written the key of a row, when and why. A folder stands for its jobs.
     func remark(on path: ZnodePath) -> String? {

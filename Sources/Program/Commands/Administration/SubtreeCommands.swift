@@ -156,7 +156,10 @@ struct ImportCommand: WritingCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let answer: JSONValue
         do {
-            answer = try await send(isConfirmed: forcing.force && !dryRun, client)
+            // Only an import that is not confirmed is checked for a mistyped --except.
+            answer = try await send(isConfirmed: forcing.force && !dryRun && !isRegularFile, client)
+        } catch  where error.knownCode == .inUse && isRegularFile && forcing.force {
+            answer = try await send(isConfirmed: true, client)
         } catch
             where error.knownCode == .inUse && isRegularFile && isatty(STDIN_FILENO) == 1
             && !format.json

@@ -151,7 +151,7 @@ package struct ClientRegistry: Equatable, Sendable {
         guard let last = own.last, case let old = credentials[last].principal else {
             throw Problem(
                 .noName,
-                "No token or certificate has the name \(name). A rule gets other rights when you add it again and replace it."
+                "No token or certificate has the name \(name). `aviary access list` shows the names. A rule for JWTs is replaced with `aviary access add --replace`."
             )
         }
         for index in own {

@@ -21,7 +21,7 @@ extension Edit {
             let (path, stat, acl) = (
                 tree.path(of: znode), tree.stat(of: znode), tree.acl(of: znode)
             )
-            guard !path.isRoot, !written.contains(path), client.mayRead(acl),
+            guard !written.contains(path), client.mayRead(acl),
                 AccessPolicy.allows(.write, to: client.identities, by: acl),
                 // A lock's entries make an empty text read as `{}` for a while.
                 stat.dataLength > 0 || stat.numChildren == 0 || tree.hasKeys(znode)

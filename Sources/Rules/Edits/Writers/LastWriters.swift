@@ -78,7 +78,9 @@ package struct LastWriters: Sendable {
     private func replacesValue(of znode: ZnodeID, _ operation: Operation) -> Bool {
         let stat = tree.stat(of: znode)
         if stat.dataLength > 0 { return tree.note(of: znode) == nil }
-        return stat.isOfEmptyText
+        // An empty text looks like an emptied folder once it has had a child, such as a lock's entry.
+        let getsValue = stat.numChildren == 0 && operation.newValue?.isEmpty == false
+        return (stat.isOfEmptyText || getsValue)
             && operation.newValue?.withUnsafeBytes(DocumentNote.isNote) != true
     }
 
@@ -88,8 +90,8 @@ package struct LastWriters: Sendable {
             // Only a write without a purpose needs the path, which takes time to make.
             let path = heads[zxid]?.purpose == nil ? tree.path(of: znode) : .root
             let mode = tree.mode(of: znode)
-            return heads[zxid]?.writer(of: path, mode: mode)
-                ?? Writer(guessedFrom: path, mode: mode)
+            return heads[zxid]?.writer(of: path, mode: mode, in: tree)
+                ?? Writer(guessedFrom: path, mode: mode, in: tree)
         }
         var findings = Findings()
         findings.adoptable = agreed.filter { znode in
@@ -139,10 +141,7 @@ package struct LastWriters: Sendable {
 
     /// An old export can have a job that has left the history. Its folder has used its number.
     private func guess(missing path: ZnodePath) -> Writer? {
-        guard overwrite == .restoration, let number = path.sequenceNumber,
-            let folder = path.parent.flatMap(tree.stat), number < folder.sequenceCounter
-        else { return nil }
-        return .program
+        overwrite == .restoration && tree.looksLikeJob(path) ? .program : nil
     }
 
     private func search(_ searches: inout [ZnodePath: Search], in reader: HistoryReader)
@@ -156,7 +155,7 @@ package struct LastWriters: Sendable {
         try reader.lastWrites(of: Set(deletions.folders).union(searches.keys), before: tree) {
             change, transaction in
             let (path, zxid) = (change.path, transaction.zxid)
-            let writer = transaction.writer(of: path, mode: change.znode.mode)
+            let writer = transaction.writer(of: path, mode: change.znode.mode, in: tree)
             for key in deletions.add(change, by: writer)
             where searches[key]?.history.isMissing == true {
                 searches[key]?.history.agreeWithDeletion()
@@ -196,7 +195,7 @@ package struct LastWriters: Sendable {
             else { continue }
             let write = victim == .hand ? search.byHand : search.byProgram
             if victim == .hand, ignoresHands { continue }
-            let isJob = victim == .program && path.sequenceNumber != nil
+            let isJob = victim == .program && tree.looksLikeJob(path)
             let place = isJob ? path.parent ?? path : path
             if let known = found[place], known.zxid ?? .zero >= write?.zxid ?? .zero { continue }
             let shown = search.isVisible ? write : nil

@@ -231,8 +231,7 @@ struct ApplyCommand: WritingCommand {
             if yes {
                 try forcing.checkUnattended(
                     answer, at: source.path.path, deletions: preview.deletions.count,
-                    remedy:
-                        "Bring those changes into the source, or remove the keys of programs from it."
+                    remedy: KeysInUse(in: answer).remedyForDeployment
                 )
             }
             let keys = preview.retypedKeys
@@ -243,9 +242,18 @@ struct ApplyCommand: WritingCommand {
                 "nothing was changed, because this would change the type of \(shortList(keys)). Correct the source, or add --retype"
             )
         }
-        change.isNeededAnyway = { $0["adopts"] != nil }
+        var onlyAdopts = false
+        change.isNeededAnyway = {
+            onlyAdopts = $0["adopts"] != nil
+            return onlyAdopts
+        }
         let done = try await change.confirmAndApply(
             .init(isAgreed: yes, asJSON: format.json), client)
-        if let done { show(edit: done, asJSON: format.json) }
+        guard let done else { return }
+        guard onlyAdopts else { return show(edit: done, asJSON: format.json) }
+        output(
+            line:
+                "Adopted what others have written, as \(done.zxid ?? "one transaction"). A later deployment may change it."
+        )
     }
 }

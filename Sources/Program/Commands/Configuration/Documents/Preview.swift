@@ -89,8 +89,12 @@ struct Preview {
         let notes = Dictionary(results.flatMap { $0[all: "notes"] }.map { ($0[cell: "path"], $0) })
         { $1 }
         let changed = Set(results.map { $0[cell: "path"] })
+        let filled = Set(
+            results.filter { $0["op"] == .text("create") }.map {
+                ZnodePath($0["path"]?.string ?? "/").parent
+            })
         for change in results {
-            let path = change.previewLabel
+            let (path, znode) = (change.previewLabel, ZnodePath(change["path"]?.string ?? "/"))
             let entry = notes[change[cell: "path"]]
             // An entry that an earlier value has left in the note is not among the changes.
             let emptyType = change["new"] == .text("") ? change[all: "types"].last : nil
@@ -102,8 +106,13 @@ struct Preview {
             let isHidden =
                 change["protected"] == .bool(true) && !(old + new).isEmpty && !showProtected
             let remark = Self.hasOwnQuotes(change["new"]) ? " (the quotes belong to the value)" : ""
+            let onlyNotes = change["notes"] != nil && old == new && remark.isEmpty
+            // `{}` gets its first key, and stays an object.
+            let isFilled =
+                filled.contains(znode) && change["types"] == nil && change["old"] == change["new"]
+            let isSilent = change["op"] == .text("set") && (onlyNotes || isFilled)
             switch change[cell: "op"] {
-            case "set" where change["notes"] != nil && old == new && remark.isEmpty: break
+            case _ where isSilent: break
             case let name where isHidden || namesOnly:
                 output(
                     line:
@@ -117,7 +126,7 @@ struct Preview {
             case "acl": output(line: "~ \(path): \(acl)")
             default: Self.show(path, from: old, to: new, mark: change.typeChange + remark)
             }
-            if let writer = inUse?.remark(on: ZnodePath(change["path"]?.string ?? "/")) {
+            if !isSilent, let writer = inUse?.remark(on: znode) {
                 output(line: "    " + writer)
             }
             for entry in change[all: "notes"] where !changed.contains(entry[cell: "path"]) {
