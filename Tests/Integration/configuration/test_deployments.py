@@ -15,7 +15,7 @@ from harness.trees import add_job
 from harness.waiting import eventually
 from kazoo.client import KazooClient
 
-from .support import as_user
+from .support import as_user, undo
 
 DEPLOY = {"Aviary_Purpose": "deploy"}
 
@@ -307,3 +307,17 @@ def test_the_first_key_of_an_empty_folder_is_one_row(cli, top):
     apply(cli, top, {"a": 1, "labels": {}})
     rows = apply(cli, top, {"a": 1, "labels": {"k": 1}}).splitlines()
     assert rows[:-1] == [f"+ {top}/labels/k = 1"]
+
+
+def test_an_adopted_folder_can_become_null(cli, http, top):
+    apply(cli, top, {"a": 1})
+    http.patch(document(top), {"f": {"k": ""}}).expect(200)
+    apply(cli, top, {"a": 1, "f": None}, "--prune", "--retype", "--force")
+    assert http.get(document(top)).json == {"a": 1, "f": None}
+
+
+def test_the_undo_of_an_adoption_leaves_an_empty_folder(cli, http, top):
+    apply(cli, top, {"f": {"k": 1}})
+    http.post("/v1/copies", {"from": f"{top}/f/k", "to": f"{top}/k", "move": True}).expect(200)
+    undo(http, http.patch(document(top), {"f": {"n": 1}}, **DEPLOY).expect(200)).expect(200)
+    assert http.get(document(top)).json == {"f": {}, "k": 1}

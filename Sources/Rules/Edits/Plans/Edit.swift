@@ -87,7 +87,7 @@ package struct Edit: PlannedChange {
         }
     }
 
-    private var resultingNotes: KeyNotes {
+    var resultingNotes: KeyNotes {
         var notes = KeyNotes(tree)
         for operation in operations {
             if let path = operation.path, let value = operation.newValue {

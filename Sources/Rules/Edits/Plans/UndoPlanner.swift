@@ -135,6 +135,13 @@ package struct UndoPlanner: Sendable {
                     try basis.requireNoValue(above: change.path)
                     restored.dependOnPlace(of: change.path)
                 }
+                // A deployment has adopted `{}`, and filled it. Another write would make it `""`.
+                if change.kind == .dataChanged, emptyBefore[change.path]?.isOfEmptiedFolder == true,
+                    counts[change.path] == 1, let stat = basis.tree.stat(of: change.path),
+                    stat.dataLength == 0, stat.numChildren > 0
+                {
+                    continue
+                }
                 try add(
                     inverseOperation(of: change, in: basis.tree, touched), undoing: change, &edit)
             }

@@ -16,7 +16,7 @@ extension Edit {
         for operation in operations where operation.code != .setData {
             addedKeys[operation.path?.parent, default: 0] += operation.code == .delete ? -1 : 1
         }
-        var notes = KeyNotes(tree)
+        var notes = resultingNotes
         for znode in findings.adoptable {
             let (path, stat, acl) = (
                 tree.path(of: znode), tree.stat(of: znode), tree.acl(of: znode)
