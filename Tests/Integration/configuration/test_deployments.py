@@ -316,8 +316,9 @@ def test_an_adopted_folder_can_become_null(cli, http, top):
     assert http.get(document(top)).json == {"a": 1, "f": None}
 
 
-def test_the_undo_of_an_adoption_leaves_an_empty_folder(cli, http, top):
+@pytest.mark.parametrize("name", ["n", "😀"])
+def test_the_undo_of_an_adoption_leaves_an_empty_folder(cli, http, top, name):
     apply(cli, top, {"f": {"k": 1}})
     http.post("/v1/copies", {"from": f"{top}/f/k", "to": f"{top}/k", "move": True}).expect(200)
-    undo(http, http.patch(document(top), {"f": {"n": 1}}, **DEPLOY).expect(200)).expect(200)
+    undo(http, http.patch(document(top), {"f": {name: 1}}, **DEPLOY).expect(200)).expect(200)
     assert http.get(document(top)).json == {"f": {}, "k": 1}

@@ -135,13 +135,7 @@ package struct UndoPlanner: Sendable {
                     try basis.requireNoValue(above: change.path)
                     restored.dependOnPlace(of: change.path)
                 }
-                // A deployment has adopted `{}`, and filled it. Another write would make it `""`.
-                if change.kind == .dataChanged, emptyBefore[change.path]?.isOfEmptiedFolder == true,
-                    counts[change.path] == 1, let stat = basis.tree.stat(of: change.path),
-                    stat.dataLength == 0, stat.numChildren > 0
-                {
-                    continue
-                }
+                if counts[change.path] == 1, isAdoptionOfFolder(change, in: basis.tree) { continue }
                 try add(
                     inverseOperation(of: change, in: basis.tree, touched), undoing: change, &edit)
             }
@@ -158,6 +152,13 @@ package struct UndoPlanner: Sendable {
             throw suggestingRollback(problem)
         }
         return edit
+    }
+
+    /// Such a write has changed nothing. Repeating it would turn a `{}` at or below it into `""`.
+    private func isAdoptionOfFolder(_ change: Change, in tree: DataTree) -> Bool {
+        change.kind == .dataChanged && tree.stat(of: change.path)?.numChildren ?? 0 > 0
+            && change.replaced.data ?? [] == tree.value(at: change.path)
+            && emptyBefore[change.path]?.isOfEmptyText != true
     }
 
     private func acls(of change: Change, _ tree: DataTree) -> PastACLs {
