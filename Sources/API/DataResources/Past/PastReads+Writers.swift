@@ -25,16 +25,35 @@ extension PastReads {
             }
             guard outcome == .ready else { throw Problem(.nodeBehind) }
         }
-        let result = await awaitCompletion(orIfDropped: .failure(.interrupted)) { [writers] in
+        // After that, a client does better to ask another member.
+        let deadline = ContinuousClock.now + min(call.timeLeft, .seconds(3))
+        while true {
+            let findings = try await read(writers, for: call)
+            guard findings.lacksHistory, awaitsHistory(for: writers) else { return findings }
+            guard .now < deadline else {
+                throw Problem(
+                    .nodeBehind,
+                    "This node is still fetching the history that tells who has written these keys."
+                )
+            }
+            do { try await Task.sleep(for: .milliseconds(200)) } catch { throw Problem(.stopping) }
+        }
+    }
+
+    /// A rollback or an import repairs something, so it does not wait for members that cannot be asked.
+    private func awaitsHistory(for writers: LastWriters) -> Bool {
+        members.isFetchingHistory && (members.floorAfterFetching != nil || writers.protectsHands)
+    }
+
+    private func read(_ writers: LastWriters, for call: Call) async throws(Problem)
+        -> LastWriters.Findings
+    {
+        let result = await awaitCompletion(orIfDropped: .failure(.interrupted)) {
             node.history.readInBackground(
                 isUrgent: call.credentials.role == .admin, hasLeft: { call.client.hasLeft },
                 writers.find, complete: $0)
         }
         switch result {
-        case .success(let findings) where findings.lacksHistory && members.isFetchingHistory:
-            throw Problem(
-                .nodeBehind,
-                "This node is still fetching the history that tells who has written these keys.")
         case .success(let findings): return findings
         case .failure(.interrupted): throw Problem(.abandoned)
         case .failure:

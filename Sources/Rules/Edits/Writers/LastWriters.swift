@@ -26,6 +26,7 @@ package struct LastWriters: Sendable {
 
     /// The work of one look-up on one key.
     private struct Search {
+        let key: Key
         var history: KeyHistory
         var isFinished: Bool = false
         /// The newest write by hand, and the newest other one.
@@ -38,12 +39,15 @@ package struct LastWriters: Sendable {
     private let credentials: Credentials
     private let overwrite: Overwrite
     private let top: ZnodePath
-    private var keys: [ZnodePath: Key] = [:]
+    /// Their paths could take much more memory than the tree.
+    private var existing: [ZnodeID: Overwrite.Action] = [:]
+    private var missing: [ZnodePath: Key] = [:]
     private let agreed: [ZnodeID]
     /// Set it if the leader stores no purposes, because each write then looks like a hand's.
     package var ignoresHands: Bool = false
 
-    package var isEmpty: Bool { keys.isEmpty && agreed.isEmpty }
+    package var isEmpty: Bool { existing.isEmpty && missing.isEmpty && agreed.isEmpty }
+    package var protectsHands: Bool { overwrite == .deployment && !ignoresHands }
 
     /// Folders and notes do not count, but the values in them.
     init(
@@ -60,15 +64,15 @@ package struct LastWriters: Sendable {
                 guard overwrite != .replacement, replacesValue(of: znode, operation) else {
                     continue
                 }
-                keys[path] = Key(
-                    action: operation.code == .delete && keys[path] == nil ? .delete : .change)
+                existing[znode] =
+                    operation.code == .delete && existing[znode] == nil ? .delete : .change
             } else if case .create(let create) = operation {
-                if bare.remove(folder) != nil { keys[folder] = nil }
+                if bare.remove(folder) != nil { missing[folder] = nil }
                 let hasFolder = tree.find(folder) != nil
                 // The znodes of a restoration have their modes, so none becomes persistent.
                 guard hasFolder || overwrite != .restoration else { continue }
                 if DocumentNote(create.data ?? []) != nil { bare.insert(path) }
-                keys[path] = Key(
+                missing[path] = Key(
                     action: hasTop ? (hasFolder ? .create : .createWithFolder) : .createWithTop,
                     becomesPersistent: create.mode == .persistent(sequential: false))
             }
@@ -103,18 +107,19 @@ package struct LastWriters: Sendable {
             return last == .hand || last == .program || own == .hand && hasValue(znode)
         }
         var searches: [ZnodePath: Search] = [:]
-        for path in keys.keys {
-            guard let znode = tree.find(path) else {
-                searches[path] = Search(
-                    history: KeyHistory(value: nil, guess: guess(missing: path)))
-                continue
-            }
+        for (path, key) in missing {
+            searches[path] = Search(
+                key: key, history: KeyHistory(value: nil, guess: guess(missing: path)))
+        }
+        for (znode, action) in existing {
             let mzxid = tree.stat(of: znode).mzxid
             if mzxid <= reader.floor { findings.lacksHistory = true }
             let last = writer(of: znode, at: mzxid)
             guard last == .program || last == .hand && overwrite == .deployment else { continue }
             let guess = last == .program ? last : nil
-            searches[path] = Search(history: KeyHistory(value: tree.value(at: path), guess: guess))
+            searches[tree.path(of: znode)] = Search(
+                key: Key(action: action),
+                history: KeyHistory(value: tree.data(of: znode) ?? [], guess: guess))
         }
         try search(&searches, in: reader)
         if searches.values.contains(where: { !$0.isFinished }) { findings.lacksHistory = true }
@@ -129,7 +134,7 @@ package struct LastWriters: Sendable {
 
     private var wantedWrites: WantedWrites {
         var wanted = WantedWrites()
-        for znode in agreed + keys.keys.compactMap(tree.find) {
+        for znode in agreed + existing.keys {
             let stat = tree.stat(of: znode)
             wanted.add(stat.mzxid) { tree.path(of: znode) }
             if stat.pzxid > stat.mzxid {
@@ -188,7 +193,7 @@ package struct LastWriters: Sendable {
     private func judge(_ searches: [ZnodePath: Search]) -> [KeyInUse] {
         var found: [ZnodePath: KeyInUse] = [:]
         for (path, search) in searches {
-            guard let key = keys[path],
+            guard case let key = search.key,
                 let victim = overwrite.victim(
                     of: key.action,
                     after: search.history.ending(becomesPersistent: key.becomesPersistent))
