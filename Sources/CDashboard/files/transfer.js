@@ -6,6 +6,7 @@ import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
 import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
+import { valueSaver } from './keys.js'
 import { askToWrite } from './message.js'
 
 /** No znode and no document can be larger. */
@@ -115,14 +116,14 @@ export const askToUpload = path => ask({
     if (kind.value === 'child') return create(childPath(path, file.name), bytes)
     const [text, isValue] = [textOf(bytes), kind.value === 'value']
     const target = 'znodes' + escapePath(path)
-    const write = (/** @type {object} */ options) =>
-      isValue ? request(target, { method: 'PUT', body: bytes, ...options }) : writeDocument('PATCH', path, text ?? bytes, options)
+    const save = valueSaver(path)
+    const write = (/** @type {object} */ options) => writeDocument('PATCH', path, text ?? bytes, options)
     const { json, tag } = await (isValue ? request(target) : write({ dryRun: true }))
     askToWrite({
       title: `Upload ${file.name} to ${path}?`,
       content: !isValue ? editList(json) : text == null ? h('p', `${size(file.size)} replace the present ${size(json.stat.dataLength)}.`) : difference(json, { text }),
       action: 'Upload',
-      submit: () => write({ headers: { 'If-Match': isValue ? tag : json.plan } }),
+      submit: () => isValue ? save(bytes, { 'If-Match': tag }) : write({ headers: { 'If-Match': json.plan } }),
     })
   },
 })

@@ -103,7 +103,8 @@ def test_upload_and_download(node, top, enter):
     assert json.loads(download.value.path().read_text())["db"] == {"host": MARKUP, "pool": 30}
     page.get_by_role("treeitem", name="db").click()
     expect(page.get_by_role("heading", level=1)).to_have_text(f"{top}/db")
-    upload("value", MARKUP.encode(), "Upload")
+    # A value changes the type of a folder, so the first attempt is refused.
+    upload("value", MARKUP.encode(), "Upload", "Upload")
     assert document(node, top)["db"]["."] == MARKUP
     upload("child", bytes(range(256)))
     expect(page.locator("pre.hex")).to_be_visible()
