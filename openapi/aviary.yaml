@@ -1379,6 +1379,7 @@ paths:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
         - $ref: '#/components/parameters/message'
+        - $ref: '#/components/parameters/purpose'
       requestBody:
         required: true
         content:

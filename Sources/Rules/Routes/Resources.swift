@@ -16,14 +16,14 @@ extension Resource {
             .put(
                 .putZnode,
                 parameters: ["parents", "mode", "ttl", "version", "raw", "retype"],
-                traits: [.fenced, .keyed]),
+                traits: [.fenced, .withPurpose, .keyed]),
             .post(
                 .createChild,
                 parameters: ["name", "sequential", "parents", "mode", "ttl", "retype"],
-                traits: [.fenced, .keyed, .unconditional]),
+                traits: [.fenced, .withPurpose, .keyed, .unconditional]),
             .delete(
                 .deleteZnode, parameters: ["recursive", "atomic", "version"],
-                traits: [.fenced, .keyed])),
+                traits: [.fenced, .withPurpose, .keyed])),
         Resource(
             "/v1/children/{path}", metric: "children",
             .get(
@@ -55,12 +55,12 @@ extension Resource {
             "/v1/transactions", metric: "transactions",
             .post(
                 .transact, parameters: ["retype"],
-                traits: [.json, .fenced, .keyed, .unconditional])),
+                traits: [.json, .fenced, .withPurpose, .keyed, .unconditional])),
         Resource(
             "/v1/copies", metric: "copies",
             .post(
                 .copySubtree,
-                traits: [.json, .fenced, .keyed, .planned, .unconditional])),
+                traits: [.json, .fenced, .withPurpose, .keyed, .planned, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
             .post(

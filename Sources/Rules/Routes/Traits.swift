@@ -58,6 +58,8 @@ extension Resource {
         case forOwners
         /// Although it is administrative, a reader may use it within its subtrees.
         case forReaders
+        /// It reads the header `Aviary-Purpose`, as each write of a document does.
+        case withPurpose
         /// The node makes the transaction; see `EditRunner`.
         case planned
         /// The body is a document, which may be larger than other JSON.

@@ -18,6 +18,7 @@ from harness.openapi import OPERATIONS, REFUSALS, Stage, on_loopback, resolved
 MALFORMED = {
     "Aviary-Fence": "?",
     "Aviary-Min-Zxid": "?",
+    "Aviary-Purpose": "?",
     "Aviary-Session": "?",
     "Idempotency-Key": "a b",
     "If-Match": '"',

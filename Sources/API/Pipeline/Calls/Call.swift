@@ -91,7 +91,9 @@ package final class Call: Sendable {
     private static func purpose(_ headers: HTTPHeaders, _ traits: Resource.Traits) throws(Problem)
         -> Purpose?
     {
-        guard let text = headers["Aviary-Purpose"] else { return nil }
+        guard traits.contains(.withPurpose) || traits.contains(.document),
+            let text = headers["Aviary-Purpose"]
+        else { return nil }
         if isSame(text, as: "edit") { return .edit }
         if isSame(text, as: "deploy"), traits.contains(.document) { return .apply }
         throw Problem(.badRequest, "Aviary-Purpose must be edit, or deploy for a document.")
