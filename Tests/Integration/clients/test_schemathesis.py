@@ -64,6 +64,7 @@ NEED_A_SET_UP = {
     "POST /v1/rules",
     "PUT /v1/public/{path}",
     "DELETE /v1/public/{path}",
+    "PUT /v1/access/{name}",
     "DELETE /v1/access/{name}",
 }
 

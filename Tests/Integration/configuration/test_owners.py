@@ -30,7 +30,7 @@ def test_each_subtree_has_its_own_role(node, top):
             will.post("/v1/transactions", {"operations": [{"op": "put", "path": "/shared/a"}]}),
             will.get(znode("/")),
             will.get(znode("/teams2")),
-            will.get(f"/v1/history?path={top}"),
+            will.get("/v1/history?path=/teams2"),
             will.get(tree(top)),
         ):
             answer.problem(403, "forbidden")

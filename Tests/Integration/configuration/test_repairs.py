@@ -60,9 +60,13 @@ def good(http, top):
     moment = http.put(document(top), {"color": "blue", "count": "0", "jobs": ""}).expect(200).zxid
     http.put(znode(f"{top}/color"), "red").expect(200)
     for number in range(1, 13):
-        http.put(znode(f"{top}/count"), f"{number}").expect(200)
+        http.put(znode(f"{top}/count", version=number - 1), f"{number}").expect(200)
     add_job(http, top)
     return moment
+
+
+def in_use(output):
+    return [line.split()[0] for line in output.splitlines() if "  by a program" in line]
 
 
 def state(http, top):
@@ -72,7 +76,7 @@ def state(http, top):
 
 def test_a_rollback_offers_to_leave_out_what_has_changed(cli, http, top, good):
     with person(cli, "rollback", top, "--to", good) as asked:
-        assert f"{top}/count (12 writes), {top}/jobs (1 sequential" in asked.read()
+        assert in_use(asked.read()) == [f"{top}/count", f"{top}/jobs"]
         http.put(znode(f"{top}/count"), "13").expect(200)
         add_job(http, top)
         asked.agree()
@@ -107,7 +111,7 @@ def test_a_rollback_of_a_busy_queue_gives_up(cli, http, top, good):
 def test_a_rollback_with_yes_takes_exceptions(cli, http, top, good):
     cli.run("rollback", top, "--to", good, "-y", "--except", f"{top}/job", status=64)
     words = ["rollback", top, "--to", good, "-y", "--json", "--except", f"{top}/jobs"]
-    assert f"using {top}/count (12 writes)." in cli.run(*words, status=65).stderr
+    assert in_use(cli.run(*words, status=65).stderr) == [f"{top}/count"]
     ended = cli.run(*words, "--except", f"{top}/count")
     assert json.loads(ended.stdout)["except"] == [f"{top}/count", f"{top}/jobs"]
     assert state(http, top) == ("blue", "12", 1)
@@ -134,13 +138,13 @@ def test_the_preview_of_an_import_warns_of_what_is_in_use(cli, http, top, good):
     (cli.folder / "old").write_bytes(http.get(tree(top, at=good)).expect(200).body)
     assert "warning" not in cli.run("import", top, "old", "--on-conflict", "skip").stderr
     ended = cli.run("import", top, "old", "--on-conflict", "replace", "--prune", "--dry-run")
-    assert f"{top}/count (12 writes), {top}/jobs (1 sequential" in ended.stderr
+    assert in_use(ended.stderr) == [f"{top}/count", f"{top}/jobs"]
 
 
 def test_an_import_that_brings_jobs_back_is_refused(cli, http, top, good):
     (cli.folder / "old").write_bytes(http.get(tree(top)).expect(200).body)
     http.delete(znode(f"{top}/jobs/job-0000000000")).expect(204)
-    assert f"using {top}/jobs." in cli.run("import", top, "old", status=65).stderr
+    assert in_use(cli.run("import", top, "old", status=65).stderr) == [f"{top}/jobs"]
 
 
 @pytest.mark.parametrize("prune", [[], ["--prune"]])

@@ -293,8 +293,9 @@ def test_imports_among_writers(make_ensemble):
         for round_number in range(10):
             for path in list(state)[1:20]:
                 http.put(znode("/app" + path), f"{round_number}").expect(200, 403)
+            # Znodes that expire belong to programs, so the import needs a decision.
             answer = http.put(
-                tree("/app", atomic="false", onConflict="replace"), lines(state)
+                tree("/app", atomic="false", onConflict="replace"), lines(state), If_Match="*"
             ).expect(200)
             assert answer.json["deleted"] == 0
     finally:

@@ -16,6 +16,7 @@ REFUSALS = {
     "POST /v1/cluster/members": "static-members",
     "PATCH /v1/cluster/members/{member}": "static-members",
     "DELETE /v1/cluster/members/{member}": "static-members",
+    "PUT /v1/access/{name}": "no-name",
     "PUT /v1/issuers/{name}": "bad-issuer",
     "DELETE /v1/issuers/{name}": "no-name",
     "POST /v1/rules": "no-name",

@@ -72,7 +72,7 @@ def test_invitations_and_a_login(founded, tmp_path):
         (code[:-9], "incomplete"),
     ):
         assert cause in refused(b.attempt("join", bad, *b.place))
-    assert "in use" in refused(b.attempt("join", code, *b.place, "--http-port", a.port))
+    assert "in use" in refused(b.attempt("join", code, *b.place[:2], "--http-port", a.port))
     b.run("join", code, *b.place)
     a.run("set", "/kept", "no quorum needs the new node yet")
     assert "has been used" in refused(c.attempt("join", code, *c.place))

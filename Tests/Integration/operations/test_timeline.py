@@ -41,7 +41,7 @@ def test_all_members_mark_the_same_changes_and_keep_them_when_all_die(recommende
     run("undo", json.loads(run("rm", "-r", "/app", "--json"))["zxid"], "-y")
     run("set", "/app/k1", "7")
     last = json.loads(run("rollback", "/app", "--to", applied, "-y", "--json"))["zxid"]
-    wanted = ["message", "apply", "copy", "move", "import", "deletion", "undo", "rollback"]
+    wanted = "edit message apply copy move import deletion undo edit rollback".split()
     for member in members:
         eventually(lambda m=member: is_saved(m, last), "the marks are saved")
         assert [kind for kind in kinds(timeline(member)) if kind != "members"] == wanted
@@ -87,7 +87,7 @@ def test_a_damaged_or_unwritable_file_costs_only_the_timeline(node):
         assert kinds(node.http.get("/v1/cluster/timeline").json) == []
         node.stop()
     file.with_suffix(".tmp").mkdir()
-    node.serve().http.put(document("/app"), {"a": 2}).expect(200)
+    node.serve().http.put(document("/app"), {"a": 2}, Aviary_Purpose="deploy").expect(200)
     eventually(lambda: "timeline cannot be saved" in node.process.output(), "it warns")
     eventually(lambda: kinds(node.http.get("/v1/cluster/timeline").json) == ["apply"], "it goes on")
 

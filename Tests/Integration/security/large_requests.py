@@ -227,6 +227,7 @@ OPERATIONS = {
             "POST /v1/cluster/secret",
             "GET /v1/access",
             "PUT /v1/access",
+            "PUT /v1/access/{name}",
             "DELETE /v1/access/{name}",
             "DELETE /v1/issuers/{name}",
             "GET /v1/sign-in",
