@@ -32,7 +32,7 @@ export async function typesBetween(path, sides, signal) {
 export function valueSaver(path) {
   /** @type {unknown} */
   let refused
-  return async (/** @type {string | Uint8Array} */ body, /** @type {Record<string, string>} */ headers) => {
+  return async (/** @type {string | Uint8Array} */ body, /** @type {object} */ headers) => {
     try {
       return await request('znodes' + escapePath(path), { method: 'PUT', body, headers, query: refused === `${body}` ? { retype: true } : {} })
     } catch (/** @type {any} */ error) {

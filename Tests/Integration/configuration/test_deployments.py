@@ -84,7 +84,11 @@ class Pipeline:
         self.run("apply", "/prod", "app.json", "-y", "--force", by="review", status=77)
         state = self.node.get("/v1/documents/").json
         assert state["prod"] == {"db": {"host": "standby", "port": 1}}
-        assert (state["ids"], state["app"]["servers"], state["app"]["jobs"]) == ({"next": 6}, {}, {})
+        assert (state["ids"], state["app"]["servers"], state["app"]["jobs"]) == (
+            {"next": 6},
+            {},
+            {},
+        )
 
 
 @contextmanager

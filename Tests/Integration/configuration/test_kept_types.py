@@ -202,7 +202,9 @@ def test_a_counter_gives_way_to_a_full_quota(running, top):
     http, other = running.http, f"{top}-limited"
     http.put(znode(other)).expect(201)
     http.put(f"/v1/quotas{other}", {"maxZnodes": 3}).expect(200, 201)
-    http.put(f"/v1/tree{other}", '{"path":"/"}\n{"path":"/a"}\n{"path":"/q","counter":5}').expect(200)
+    http.put(f"/v1/tree{other}", '{"path":"/"}\n{"path":"/a"}\n{"path":"/q","counter":5}').expect(
+        200
+    )
     http.delete(znode(f"{other}/q")).expect(204)
     http.delete(znode(f"{top}/db/port")).expect(204)
     http.post("/v1/copies", {"from": f"{top}/db", "to": f"{other}/db"}).expect(200)

@@ -41,14 +41,16 @@ def test_all_members_mark_the_same_changes_and_keep_them_when_all_die(recommende
     run("undo", json.loads(run("rm", "-r", "/app", "--json"))["zxid"], "-y")
     run("set", "/app/k1", "7")
     last = json.loads(run("rollback", "/app", "--to", applied, "-y", "--json"))["zxid"]
-    wanted = "edit message apply copy move import deletion undo edit rollback".split()
+    wanted = ["edit", "message", "apply", "copy", "move", "import"]
+    wanted += ["deletion", "undo", "edit", "rollback"]
     for member in members:
         eventually(lambda m=member: is_saved(m, last), "the marks are saved")
         assert [kind for kind in kinds(timeline(member)) if kind != "members"] == wanted
         assert not any(is_saved(member, word) for word in ("secret", "alice", "/app"))
     assert "Latest changes: rollback at" in recommended.attempt("status").stdout
 
-    run("set", "/last", "sign of life")
+    # A program's write makes no mark.
+    run("create", "/last-", "sign of life", "--sequential")
     for member in members:
         member.process.kill()
     died = time.time() * 1000

@@ -57,8 +57,8 @@ extension HistoryReader {
     /// Visits the changes of some znodes in one pass, the newest first. A change has the data that it has
     /// replaced only if these are the znode's value in `present`.
     ///
-    /// - Parameter body: Gets a change, with a transaction that is whole if it has a message. Returns
-    ///   whether earlier changes of this path are still wanted.
+    /// `body` gets a change, with a transaction that is whole if it has a message. It returns whether
+    /// earlier changes of this path are still wanted.
     package func lastWrites(
         of paths: Set<ZnodePath>, before present: DataTree,
         _ body: (Change, HistoricTransaction) -> Bool

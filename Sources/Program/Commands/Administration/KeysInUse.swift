@@ -76,6 +76,7 @@ extension ForceOptions {
     ///   - top: The top of the subtree. The root often comes from a variable that is not set.
     ///   - deletions: How many znodes the change deletes.
     ///   - remedy: See `KeysInUse.refusal`.
+    /// - Throws: A conflict, unless `--force` is given.
     func checkUnattended(_ preview: JSONValue, at top: ZnodePath, deletions: Int, remedy: String)
         throws(AviaryError)
     {
