@@ -125,7 +125,7 @@ def test_a_large_rollback_goes_through_beside_a_writer(busy):
     spared = excepting(*(path for path in IN_USE if path != HEARTBEAT))
     rollback = ("rollback", "/app", "--to", good, *spared, "--yes")
     assert "needs --in-steps" in busy.run(*rollback, "--dry-run")
-    busy.run(*rollback, "--in-steps")
+    busy.run(*rollback, "--in-steps", "--force")
     assert read(busy, "/app/large") == values
 
 
