@@ -50,7 +50,10 @@ package struct JSONParser {
     }
 
     package static func beginsLiteral(_ byte: UInt8) -> Bool {
-        "0123456789-[tf".utf8.contains(byte)
+        switch Unicode.Scalar(byte) {
+        case "0"..."9", "-", "[", "t", "f": true
+        default: false
+        }
     }
 
     private static func parseToEnd(_ parser: consuming JSONParser) throws(JSONError) -> JSONValue {

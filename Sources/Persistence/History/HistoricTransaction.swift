@@ -36,7 +36,7 @@ extension HistoricTransaction {
     /// recursive delete can remove more than fits into an answer.
     package static let maxPreviousBytes = 8 << 20
 
-    package init(_ result: TxnResult) {
+    package init(_ result: borrowing TxnResult) {
         self.init(
             zxid: result.zxid, time: result.header.time, session: result.header.session,
             operation: result.header.type, changes: result.changes, author: result.author)

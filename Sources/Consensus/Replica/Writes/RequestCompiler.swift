@@ -26,6 +26,8 @@ package struct RequestCompiler: Sendable {
         var copiesACL: Bool = false
         /// Whether a note was added. The writers of all keys in its folder can collide with that.
         var writesNote: Bool = false
+        /// Whether it is known to need no `TypeKeeper`. That saves most writes a second search of the tree.
+        var keepsType: Bool = false
 
         /// The operations of a multi, or the single operation.
         var operations: [Operation] {
@@ -119,7 +121,7 @@ package struct RequestCompiler: Sendable {
             throw Refusal(
                 .lockEntry, operationIndex: compiled.indices?.firstIndex { $0 >= index })
         }
-        if write.path == nil, isPlanned { return compiled }
+        if compiled.keepsType || write.path == nil && isPlanned { return compiled }
         let isNeeded = operations.contains {
             TypeKeeper.isNeeded(for: $0, isAlone: operations.count == 1, in: tree)
         }
@@ -194,9 +196,13 @@ package struct RequestCompiler: Sendable {
             var protection = NoteProtection(for: caller, extraBytes: extraBytes)
             try protection.check(&data, version: &condition.version, for: existing, in: tree)
         }
-        return try guarded(path, condition: condition) { version in
+        var compiled = try guarded(path, condition: condition) { version in
             .setData(path: path, data: data, version: version)
         }
+        if let existing {
+            compiled.keepsType = !TypeKeeper.isNeeded(toWrite: data, into: existing, in: tree)
+        }
+        return compiled
     }
 
     /// A write to an ephemeral. After the write, the ephemeral must belong to the caller's session.

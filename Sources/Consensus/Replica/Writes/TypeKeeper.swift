@@ -58,9 +58,7 @@ struct TypeKeeper {
         switch operation {
         case .setData(let path, let data, _):
             guard let znode = tree.find(path) else { return false }
-            let areOrdinary =
-                isOrdinary(data?.first) && tree.withData(of: znode) { isOrdinary($0?.first) }
-            return !areOrdinary && tree.holdsKeysOfDocument(znode)
+            return isNeeded(toWrite: data ?? [], into: znode, in: tree)
         case .create(let create):
             guard let folder = create.path.parent.flatMap(tree.find) else { return false }
             let isOrdinary =
@@ -69,6 +67,14 @@ struct TypeKeeper {
             return isOrdinary ? tree.isValueOfDocument(folder) : tree.holdsKeysOfDocument(folder)
         default: return false
         }
+    }
+
+    static func isNeeded(toWrite data: [UInt8], into znode: ZnodeID, in tree: borrowing DataTree)
+        -> Bool
+    {
+        let areOrdinary =
+            isOrdinary(data.first) && tree.withData(of: znode) { isOrdinary($0?.first) }
+        return !areOrdinary && tree.holdsKeysOfDocument(znode)
     }
 
     /// Whether a text with this first byte is a string, whatever a note says.
