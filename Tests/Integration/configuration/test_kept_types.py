@@ -1,4 +1,4 @@
-"""The node keeps the types of a document's keys, whoever writes them."""
+"""The node keeps the types of a document's keys, for every write over HTTP."""
 
 import json
 from concurrent.futures import ThreadPoolExecutor

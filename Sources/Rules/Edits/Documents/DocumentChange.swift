@@ -70,8 +70,8 @@ package struct DocumentChange: Sendable {
     /// The purpose, unless the write creates its top.
     package var purpose: Purpose { statedPurpose ?? (comparesState ? .program : .edit) }
 
-    /// Whether the client has decided for this write whoever has written its keys. Pipelines send
-    /// `If-Match: *` in order to prune, so that is no decision for a deployment.
+    /// Whether the request's condition overrides the check of last writers. Pipelines send
+    /// `If-Match: *` in order to prune, so that does not override it for a deployment.
     private var overridesUse: Bool {
         statedPurpose == .apply ? ifMatch != nil && ifMatch != .any : ifMatch != nil
     }
